@@ -38,7 +38,7 @@ func (r Rect) Intersect(o Rect) Rect {
 type Grid struct {
 	lines []uv.Line
 	// area is the rectangle of this view, in the coordinates of lines. Its origin may be outside of clip.
-	at   Rect
+	area Rect
 	clip Rect // the cells that may be changed, in coordinates of lines
 
 	observer Observer // nil for none
@@ -60,20 +60,20 @@ func New(w, h int) *Grid {
 	w = max(w, 0)
 	h = max(h, 0)
 	all := Rect{0, 0, w, h}
-	return &Grid{lines: uv.NewScreenBuffer(w, h).Lines, at: all, clip: all}
+	return &Grid{lines: uv.NewScreenBuffer(w, h).Lines, area: all, clip: all}
 }
 
 // Size returns width and height.
-func (g *Grid) Size() (w, h int) { return g.at.W, g.at.H }
+func (g *Grid) Size() (w, h int) { return g.area.W, g.area.H }
 
 // Bounds returns the rectangle of the whole grid, starting at 0, 0.
-func (g *Grid) Bounds() Rect { return Rect{0, 0, g.at.W, g.at.H} }
+func (g *Grid) Bounds() Rect { return Rect{0, 0, g.area.W, g.area.H} }
 
 // Buffer returns the whole grid for the terminal library, with the given lines marked as changed. If changed is nil, it
 // marks all lines. The result is valid until something is drawn again.
 func (g *Grid) Buffer(changed []int) *uv.RenderBuffer {
 	b := &uv.RenderBuffer{Buffer: &uv.Buffer{Lines: g.lines}, Touched: make([]*uv.LineData, len(g.lines))}
-	every := uv.LineData{LastCell: g.at.W}
+	every := uv.LineData{LastCell: g.area.W}
 	for y := range b.Touched {
 		if changed == nil || slices.Contains(changed, y) {
 			b.Touched[y] = &every
@@ -99,8 +99,8 @@ func (g *Grid) CopyFrom(other *Grid) []int {
 
 // Sub returns a view of a part of the grid, which may extend beyond the grid.
 func (g *Grid) Sub(r Rect) *Grid {
-	at := Rect{g.at.X + r.X, g.at.Y + r.Y, max(r.W, 0), max(r.H, 0)}
-	return &Grid{lines: g.lines, at: at, clip: g.clip.Intersect(at), observer: g.observer}
+	at := Rect{g.area.X + r.X, g.area.Y + r.Y, max(r.W, 0), max(r.H, 0)}
+	return &Grid{lines: g.lines, area: at, clip: g.clip.Intersect(at), observer: g.observer}
 }
 
 // Clear replaces all cells by spaces without style.
@@ -108,8 +108,8 @@ func (g *Grid) Clear() { g.Fill(g.Bounds(), " ", Style{}) }
 
 // At returns the text and the style of a cell. The text is "" for the second half of a wide character.
 func (g *Grid) At(x, y int) (string, Style) {
-	x += g.at.X
-	y += g.at.Y
+	x += g.area.X
+	y += g.area.Y
 	if !g.clip.Contains(x, y) {
 		return "", Style{}
 	}
@@ -121,9 +121,9 @@ func (g *Grid) At(x, y int) (string, Style) {
 // Put writes text from column x on line y, and returns the column after it. It supports wide graphemes, and replaces
 // control characters.
 func (g *Grid) Put(x, y int, text string, s Style) int {
-	row := y + g.at.Y
+	row := y + g.area.Y
 	if g.observer != nil {
-		g.observer.Put(x+g.at.X, row, text, g.clip)
+		g.observer.Put(x+g.area.X, row, text, g.clip)
 	}
 
 	if row < g.clip.Y || row >= g.clip.Y+g.clip.H {
@@ -133,32 +133,32 @@ func (g *Grid) Put(x, y int, text string, s Style) int {
 	line := g.lines[row]
 	left := g.clip.X
 	right := g.clip.X + g.clip.W
-	col := x + g.at.X
+	col := x + g.area.X
 	for len(text) > 0 {
-		if b := text[0]; b >= ' ' && b < 0x7f && plainNext(text) {
+		if b := text[0]; b >= ' ' && b < 0x7f && isFirstByteStandalone(text) {
 			if col >= left && col < right {
-				setPlain(line, col, b, s)
+				setASCII(line, col, b, s)
 			}
 			col++
 			text = text[1:]
 			continue
 		}
 
-		part, shown, width := next(text)
+		part, shown, width := nextGrapheme(text)
 		text = text[len(part):]
-		place(line, col, left, right, shown, width, s)
+		setGrapheme(line, col, left, right, shown, width, s)
 		col += width
 	}
 
-	return col - g.at.X
+	return col - g.area.X
 }
 
 // isFirstByteStandalone reports whether the first byte is a grapheme by itself, because the next byte cannot combine
 // with it.
-func plainNext(text string) bool { return len(text) < 2 || text[1] < 0x80 }
+func isFirstByteStandalone(text string) bool { return len(text) < 2 || text[1] < 0x80 }
 
 // setASCII writes an ASCII character. If it overwrites half of a wide character, the other half becomes blank.
-func setPlain(line uv.Line, x int, b byte, s Style) {
+func setASCII(line uv.Line, x int, b byte, s Style) {
 	if line[x].Width == 1 {
 		line[x] = uv.Cell{Content: ascii[b : b+1], Style: s, Width: 1}
 		return
@@ -168,9 +168,9 @@ func setPlain(line uv.Line, x int, b byte, s Style) {
 
 // setGrapheme writes a grapheme at column x, clipped to the columns from left up to right. A wide grapheme that is only
 // partly visible becomes blank.
-func place(line uv.Line, x, left, right int, shown string, width int, s Style) {
+func setGrapheme(line uv.Line, x, left, right int, shown string, width int, s Style) {
 	if width == 0 {
-		join(line, x-1, left, right, shown)
+		appendCombiningMark(line, x-1, left, right, shown)
 		return
 	}
 
@@ -185,7 +185,7 @@ func place(line uv.Line, x, left, right int, shown string, width int, s Style) {
 }
 
 // appendCombiningMark adds a combining character to the cell at column x.
-func join(line uv.Line, x, left, right int, mark string) {
+func appendCombiningMark(line uv.Line, x, left, right int, mark string) {
 	if x >= left && x < right && line[x].Width == 1 {
 		line[x].Content += mark
 	}
@@ -193,13 +193,13 @@ func join(line uv.Line, x, left, right int, mark string) {
 
 // Fill sets all cells of a rectangle to a grapheme. It uses a space unless the grapheme is one column wide.
 func (g *Grid) Fill(r Rect, grapheme string, s Style) {
-	part, shown, width := next(grapheme)
+	part, shown, width := nextGrapheme(grapheme)
 	if part == "" || width != 1 {
 		shown = " "
 	}
 
 	cell := uv.Cell{Content: shown, Style: s, Width: 1}
-	area := g.clip.Intersect(Rect{g.at.X + r.X, g.at.Y + r.Y, r.W, r.H})
+	area := g.clip.Intersect(Rect{g.area.X + r.X, g.area.Y + r.Y, r.W, r.H})
 	if g.observer != nil {
 		g.observer.Fill(area)
 	}
@@ -218,7 +218,7 @@ func (g *Grid) Fill(r Rect, grapheme string, s Style) {
 
 // Restyle changes the style of cells and keeps their text.
 func (g *Grid) Restyle(r Rect, change func(Style) Style) {
-	area := g.clip.Intersect(Rect{g.at.X + r.X, g.at.Y + r.Y, r.W, r.H})
+	area := g.clip.Intersect(Rect{g.area.X + r.X, g.area.Y + r.Y, r.W, r.H})
 	for y := area.Y; y < area.Y+area.H; y++ {
 		line := g.lines[y]
 		for x := area.X; x < area.X+area.W; x++ {

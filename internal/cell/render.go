@@ -12,8 +12,8 @@ import (
 // Render returns the grid as text with escape sequences, one line per row. Trailing spaces without style are omitted.
 func (g *Grid) Render() string {
 	var b strings.Builder
-	b.Grow(g.at.W * g.at.H * 2)
-	for y := range g.at.H {
+	b.Grow(g.area.W * g.area.H * 2)
+	for y := range g.area.H {
 		if y > 0 {
 			b.WriteByte('\n')
 		}
@@ -25,7 +25,7 @@ func (g *Grid) Render() string {
 
 // row returns the part of a row that belongs to the grid, or nil if the row is outside of it.
 func (g *Grid) row(y int) uv.Line {
-	at := y + g.at.Y
+	at := y + g.area.Y
 	if at < g.clip.Y || at >= g.clip.Y+g.clip.H {
 		return nil
 	}
@@ -34,7 +34,7 @@ func (g *Grid) row(y int) uv.Line {
 
 func renderRow(b *strings.Builder, row uv.Line) {
 	var pen Style
-	for i := range row[:filled(row)] {
+	for i := range row[:trimmedLength(row)] {
 		c := &row[i]
 		if c.Width == 0 {
 			continue // the second half of a wide character
@@ -54,7 +54,7 @@ func renderRow(b *strings.Builder, row uv.Line) {
 }
 
 // trimmedLength returns the length of a row without its trailing unstyled spaces.
-func filled(row uv.Line) int {
+func trimmedLength(row uv.Line) int {
 	n := len(row)
 	for n > 0 && row[n-1].Content == " " && row[n-1].Style == (Style{}) {
 		n--
@@ -65,7 +65,7 @@ func filled(row uv.Line) int {
 // Plain returns the text of the grid, without trailing spaces.
 func (g *Grid) Plain() string {
 	var b strings.Builder
-	for y := range g.at.H {
+	for y := range g.area.H {
 		if y > 0 {
 			b.WriteByte('\n')
 		}
@@ -86,7 +86,7 @@ func (g *Grid) Plain() string {
 // screen causes a small change of the output.
 func (g *Grid) Styles() string {
 	names := map[string]bool{}
-	for y := range g.at.H {
+	for y := range g.area.H {
 		for _, c := range g.row(y) {
 			names[Describe(c.Style)] = true
 		}
@@ -101,12 +101,12 @@ func (g *Grid) Styles() string {
 	sort.Strings(sorted)
 	letter := map[string]byte{"": ' '}
 	for i, n := range sorted {
-		letter[n] = letters[min(i, len(letters)-1)]
+		letter[n] = legendLetters[min(i, len(legendLetters)-1)]
 	}
 
 	var b strings.Builder
-	for y := range g.at.H {
-		row := make([]byte, 0, g.at.W)
+	for y := range g.area.H {
+		row := make([]byte, 0, g.area.W)
 		for _, c := range g.row(y) {
 			row = append(row, letter[Describe(c.Style)])
 		}
@@ -120,35 +120,35 @@ func (g *Grid) Styles() string {
 	return b.String()
 }
 
-const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789!$%&()*+,-./:;<=>?@[]^_{|}~#"
+const legendLetters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789!$%&()*+,-./:;<=>?@[]^_{|}~#"
 
 // Describe returns a description of a style, such as "fg=#d0d0d0 bold". It returns "" for the zero style.
 func Describe(s Style) string {
 	var parts []string
 	add := func(name string, c color.Color) {
 		if c != nil {
-			parts = append(parts, name+"="+hex(c))
+			parts = append(parts, name+"="+hexColor(c))
 		}
 	}
 
 	add("fg", s.Fg)
 	add("bg", s.Bg)
 
-	for _, a := range attributes {
+	for _, a := range attributeNames {
 		if s.Attrs&a.bit != 0 {
 			parts = append(parts, a.name)
 		}
 	}
 
 	if s.Underline != uv.UnderlineNone {
-		parts = append(parts, underlines[s.Underline])
+		parts = append(parts, underlineNames[s.Underline])
 		add("ul", s.UnderlineColor)
 	}
 
 	return strings.Join(parts, " ")
 }
 
-var attributes = []struct {
+var attributeNames = []struct {
 	bit  uint8
 	name string
 }{
@@ -160,12 +160,12 @@ var attributes = []struct {
 	{uv.AttrStrikethrough, "strike"},
 }
 
-var underlines = map[uv.Underline]string{
+var underlineNames = map[uv.Underline]string{
 	uv.UnderlineSingle: "underline", uv.UnderlineDouble: "double", uv.UnderlineCurly: "curly",
 	uv.UnderlineDotted: "dotted", uv.UnderlineDashed: "dashed",
 }
 
-func hex(c color.Color) string {
+func hexColor(c color.Color) string {
 	r, g, b, _ := c.RGBA()
 	return fmt.Sprintf("#%02x%02x%02x", r>>8, g>>8, b>>8)
 }

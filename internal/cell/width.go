@@ -19,15 +19,15 @@ var ascii = func() string {
 
 // unprintablePlaceholder replaces characters that must not reach a terminal: control characters, invalid bytes, and
 // marks that change the writing direction. It is ASCII, because every terminal supports that.
-const unreadable = "?"
+const unprintablePlaceholder = "?"
 
 // nextGrapheme returns the first grapheme of a text, its representation on the screen, and its width.
-func next(text string) (part, shown string, width int) {
+func nextGrapheme(text string) (part, shown string, width int) {
 	if text == "" {
 		return "", "", 0
 	}
 
-	if b := text[0]; b >= ' ' && b < 0x7f && plainNext(text) {
+	if b := text[0]; b >= ' ' && b < 0x7f && isFirstByteStandalone(text) {
 		return text[:1], text[:1], 1
 	}
 
@@ -35,13 +35,13 @@ func next(text string) (part, shown string, width int) {
 	if r == '\t' {
 		return text[:n], " ", 1
 	}
-	if !readable(r) {
-		return text[:n], unreadable, 1
+	if !isPrintable(r) {
+		return text[:n], unprintablePlaceholder, 1
 	}
 
 	cluster, width := ansi.FirstGraphemeCluster(text, ansi.WcWidth)
 	for i, r := range cluster {
-		if !readable(r) { // invalid bytes may be part of a cluster
+		if !isPrintable(r) { // invalid bytes may be part of a cluster
 			cluster = cluster[:i]
 			return cluster, cluster, ansi.WcWidth.StringWidth(cluster)
 		}
@@ -55,12 +55,12 @@ func next(text string) (part, shown string, width int) {
 func Prepare() { Width("─") }
 
 // isPrintable reports whether a character can safely be sent to a terminal.
-func readable(r rune) bool {
-	return r >= ' ' && (r < 0x7f || r >= 0xa0) && r != utf8.RuneError && !turning(r)
+func isPrintable(r rune) bool {
+	return r >= ' ' && (r < 0x7f || r >= 0xa0) && r != utf8.RuneError && !isBidiControl(r)
 }
 
 // isBidiControl reports whether a character changes the writing direction.
-func turning(r rune) bool {
+func isBidiControl(r rune) bool {
 	return (r >= 0x202a && r <= 0x202e) || (r >= 0x2066 && r <= 0x2069) || r == 0x200e || r == 0x200f
 }
 
@@ -68,13 +68,13 @@ func turning(r rune) bool {
 func Width(text string) int {
 	w := 0
 	for len(text) > 0 {
-		if b := text[0]; b >= ' ' && b < 0x7f && plainNext(text) {
+		if b := text[0]; b >= ' ' && b < 0x7f && isFirstByteStandalone(text) {
 			w++
 			text = text[1:]
 			continue
 		}
 
-		part, _, n := next(text)
+		part, _, n := nextGrapheme(text)
 		w += n
 		text = text[len(part):]
 	}
@@ -86,7 +86,7 @@ func Width(text string) int {
 // place its cursor where Put draws.
 func Graphemes(text string, yield func(offset int, grapheme string, width int) bool) {
 	for at := 0; at < len(text); {
-		part, _, width := next(text[at:])
+		part, _, width := nextGrapheme(text[at:])
 		if !yield(at, part, width) {
 			return
 		}
@@ -159,7 +159,7 @@ func Wrap(text string, w int) []string {
 func Words(text string) (words []string) {
 	isBlank := func(r rune) bool { return unicode.IsSpace(r) && r != '\u00a0' && r != '\u202f' }
 	for word := range strings.FieldsFuncSeq(text, isBlank) {
-		if last := len(words) - 1; last >= 0 && inseparable(words[last], word) {
+		if last := len(words) - 1; last >= 0 && areInseparable(words[last], word) {
 			words[last] += " " + word
 		} else {
 			words = append(words, word)
@@ -170,7 +170,7 @@ func Words(text string) (words []string) {
 }
 
 // areInseparable reports whether a line must not break between two words.
-func inseparable(before, after string) bool {
+func areInseparable(before, after string) bool {
 	return strings.HasSuffix(before, "«") || strings.Trim(after, ":;?!»,.)") == ""
 }
 

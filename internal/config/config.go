@@ -39,9 +39,9 @@ func IsEnvironmental(file string) bool {
 func Path(folder, name string) string { return folder + "/" + name + Ext }
 
 // Names returns the names of the properties files in a folder, sorted and without their extension.
-func Names(fsys fs.FS, folder string) []string { return namesWith(fsys, folder, Ext) }
+func Names(fsys fs.FS, folder string) []string { return namesWithExtension(fsys, folder, Ext) }
 
-func namesWith(fsys fs.FS, folder, ext string) (names []string) {
+func namesWithExtension(fsys fs.FS, folder, ext string) (names []string) {
 	// A missing folder has no names.
 	entries, _ := fs.ReadDir(fsys, folder)
 	for _, e := range entries {
@@ -52,7 +52,7 @@ func namesWith(fsys fs.FS, folder, ext string) (names []string) {
 	return names
 }
 
-func parse(fsys fs.FS, file string) (*properties.File, error) {
+func parseFile(fsys fs.FS, file string) (*properties.File, error) {
 	text, _, err := textfile.Read(fsys, file)
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func parse(fsys fs.FS, file string) (*properties.File, error) {
 
 // Preferences reads the preferences. Without the file they are empty.
 func Preferences(fsys fs.FS) (*properties.Values, error) {
-	f, err := parse(fsys, PreferencesFile)
+	f, err := parseFile(fsys, PreferencesFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		f = properties.Parse("")
 		err = nil
@@ -77,7 +77,7 @@ func Preferences(fsys fs.FS) (*properties.Values, error) {
 
 // ParsePreferences is like Preferences, but takes the text of the file.
 func ParsePreferences(text string) *properties.Values {
-	return properties.Schema{Keys: keysOf(targetkeys.Preferences)}.Read(PreferencesFile, properties.Parse(text))
+	return properties.Schema{Keys: schemaKeys(targetkeys.Preferences)}.Read(PreferencesFile, properties.Parse(text))
 }
 
 // Strays returns findings about the files and folders in .roboconf that nothing reads.
@@ -88,7 +88,7 @@ func Strays(fsys fs.FS) (found []diag.Problem) {
 		"check", "profile", "init.json", "preferences" + Ext, "lab" + Ext, "environments/", "targets/", "prices/",
 	}
 	for _, e := range entries {
-		switch name := nameOf(e); {
+		switch name := entryName(e); {
 		case name == "environments/", name == "targets/":
 			found = append(found, straysIn(fsys, path.Join(Folder, name))...)
 		case name == "prices/":
@@ -97,7 +97,7 @@ func Strays(fsys fs.FS) (found []diag.Problem) {
 		// A push copies these files to the host of a manager.
 		case strings.Contains(name, ".embedded.agent"):
 		default:
-			found = append(found, stray(Folder, name, nearFiles(name, known)))
+			found = append(found, strayFinding(Folder, name, similarFileNames(name, known)))
 		}
 	}
 
@@ -105,7 +105,7 @@ func Strays(fsys fs.FS) (found []diag.Problem) {
 }
 
 // entryName returns the name of a directory entry. The name of a folder ends with a slash.
-func nameOf(e fs.DirEntry) string {
+func entryName(e fs.DirEntry) string {
 	if e.IsDir() {
 		return e.Name() + "/"
 	}
@@ -124,7 +124,7 @@ func straysIn(fsys fs.FS, folder string) (found []diag.Problem) {
 	// A push finds no files in an unreadable folder either.
 	entries, _ := fs.ReadDir(fsys, folder)
 	for _, e := range entries {
-		name := nameOf(e)
+		name := entryName(e)
 		ext := Ext
 		if folder == Environments && path.Ext(name) != Ext && strings.Contains(strings.ToLower(name), ".rol") {
 			ext = rollout.Ext
@@ -135,7 +135,7 @@ func straysIn(fsys fs.FS, folder string) (found []diag.Problem) {
 			if !e.IsDir() {
 				meant = []string{stem(name) + ext}
 			}
-			found = append(found, stray(folder, name, meant))
+			found = append(found, strayFinding(folder, name, meant))
 		}
 	}
 
@@ -149,7 +149,7 @@ func stem(name string) string {
 }
 
 // similarFileNames returns the known names that are similar to a name, ignoring extensions.
-func nearFiles(name string, known []string) (names []string) {
+func similarFileNames(name string, known []string) (names []string) {
 	for _, k := range known {
 		if stem(k) == stem(name) || len(near.Names(stem(name), []string{stem(k)})) > 0 {
 			names = append(names, k)
@@ -160,13 +160,13 @@ func nearFiles(name string, known []string) (names []string) {
 
 // strayFinding returns the finding for a file that nothing reads. suggestions lists the names that the user may have
 // meant.
-func stray(folder, name string, meant []string) diag.Problem {
+func strayFinding(folder, name string, suggestions []string) diag.Problem {
 	r := properties.NewReport(path.Join(folder, name), properties.Parse(""))
-	p := r.Add(diag.XUnknownConfigFile, source.Span{}, detail(diag.KindFile, r.Name))
-	r.Mention(p, meant)
+	p := r.Add(diag.XUnknownConfigFile, source.Span{}, newDetail(diag.KindFile, r.Name))
+	r.Mention(p, suggestions)
 	return *p
 }
 
-func detail(kind diag.DetailKind, text string) diag.Detail {
+func newDetail(kind diag.DetailKind, text string) diag.Detail {
 	return diag.Detail{Kind: kind, Text: text}
 }

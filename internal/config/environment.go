@@ -48,12 +48,12 @@ type Environment struct {
 // ReadTarget.
 func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 	file := Path(Environments, name)
-	f, err := parse(fsys, file)
+	f, err := parseFile(fsys, file)
 	if err != nil {
 		return Environment{}, err
 	}
 
-	schema := properties.Schema{Keys: keysOf(targetkeys.Environment), Unknown: diag.XEnvironmentName}
+	schema := properties.Schema{Keys: schemaKeys(targetkeys.Environment), Unknown: diag.XEnvironmentName}
 	for i, k := range schema.Keys {
 		schema.Keys[i].Switch = k.Name == KeyProtected || k.Name == KeyRollback
 	}
@@ -98,7 +98,7 @@ func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 	joining := map[string]bool{}
 	for _, entry := range entries {
 		if _, read := handlers[entry.Value]; !read {
-			handlers[entry.Value], joining[entry.Value] = handlerOf(fsys, entry.Value)
+			handlers[entry.Value], joining[entry.Value] = readHandler(fsys, entry.Value)
 		}
 	}
 
@@ -127,7 +127,7 @@ func (e Environment) findTargets(known []string) (entries []properties.Entry) {
 			entries = append(entries, entry)
 
 		default:
-			p := e.Add(diag.XEnvironmentName, entry.ValueSpan, detail(diag.KindName, entry.Value))
+			p := e.Add(diag.XEnvironmentName, entry.ValueSpan, newDetail(diag.KindName, entry.Value))
 			names := among.Names(entry.Value)
 			if bare := strings.TrimSuffix(entry.Value, Ext); slices.Contains(known, bare) {
 				names = []string{bare}
@@ -148,8 +148,8 @@ func (e Environment) findTargets(known []string) (entries []properties.Entry) {
 
 // readHandler returns the handler of a target in lower case. It returns "" if the target cannot be read, which
 // ReadTarget reports. joins is set for a cloud whose machines connect to their manager.
-func handlerOf(fsys fs.FS, target string) (handler string, joins bool) {
-	f, err := parse(fsys, Path(Targets, target))
+func readHandler(fsys fs.FS, target string) (handler string, joins bool) {
+	f, err := parseFile(fsys, Path(Targets, target))
 	if err != nil {
 		return "", false
 	}

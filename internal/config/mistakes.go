@@ -15,15 +15,17 @@ import (
 
 // isResolvedLater reports whether a value is only known when a machine is created, because it has a reference or a
 // placeholder.
-func isLate(value string) bool { return strings.Contains(value, "${") || strings.Contains(value, "{{") }
+func isResolvedLater(value string) bool {
+	return strings.Contains(value, "${") || strings.Contains(value, "{{")
+}
 
 // isUncertain reports whether the value of a key is not known yet, or already has a finding.
 func isUncertain(v *properties.Values, key string) bool {
-	return isLate(v.Map[key]) || v.Wrong(key) || v.Misspelt(key) || len(v.File.Faults) > 0
+	return isResolvedLater(v.Map[key]) || v.Wrong(key) || v.Misspelt(key) || len(v.File.Faults) > 0
 }
 
 // certainMistakes returns the violations of a handler's rules, except where a rule has read an uncertain value.
-func mistakesOf(v *properties.Values, h targetkeys.Handler) []targetkeys.Mistake {
+func certainMistakes(v *properties.Values, h targetkeys.Handler) []targetkeys.Mistake {
 	all := h.Mistakes(v.Map)
 	if h.IsCloud() {
 		all = append(all, targetkeys.BootMistakes(v.Map)...)
@@ -36,16 +38,16 @@ func mistakesOf(v *properties.Values, h targetkeys.Handler) []targetkeys.Mistake
 }
 
 // instanceDataCanFix reports whether the data of an instance override a value that the violated rule has read.
-func dataCanFix(m targetkeys.Mistake, h targetkeys.Handler, instances func() []*model.Instance) bool {
+func instanceDataCanFix(m targetkeys.Mistake, h targetkeys.Handler, instances func() []*model.Instance) bool {
 	return slices.ContainsFunc(append([]string{m.Key}, m.With...), func(key string) bool {
 		k, _ := targetkeys.Known(h.Keys, key)
-		return k.Model && len(namedBy(instances(), key)) > 0
+		return k.Model && len(instanceDataItems(instances(), key)) > 0
 	})
 }
 
 // reportMistake adds the finding for a mistake to v. The finding is at the line of its key, or else at the line of
 // another key of the rule. A missing key is only a warning, because a simulation with prices does not need it.
-func report(v *properties.Values, m targetkeys.Mistake) {
+func reportMistake(v *properties.Values, m targetkeys.Mistake) {
 	e, written := v.File.Find(m.Key)
 	// Drop the finding that says that the key is ignored, because it is refused instead.
 	if written {
@@ -59,7 +61,7 @@ func report(v *properties.Values, m targetkeys.Mistake) {
 
 	var p *diag.Problem
 	if m.Kind == targetkeys.Missing {
-		p = v.Add(diag.XPropertyMissing, e.KeySpan, detail(diag.KindName, m.Key))
+		p = v.Add(diag.XPropertyMissing, e.KeySpan, newDetail(diag.KindName, m.Key))
 		v.Note(p, m.Reason)
 	} else {
 		e.Key = m.Key
@@ -73,7 +75,7 @@ func report(v *properties.Values, m targetkeys.Mistake) {
 
 // checkExtraUserData adds a warning if the extra file for cloud-init cannot be used. Only a plan with new machines
 // needs that file.
-func checkExtra(fsys fs.FS, v *properties.Values) {
+func checkExtraUserData(fsys fs.FS, v *properties.Values) {
 	const key = "userdata.extra"
 	if v.Map[key] == "" || isUncertain(v, key) {
 		return
@@ -89,5 +91,5 @@ func checkExtra(fsys fs.FS, v *properties.Values) {
 		return
 	}
 
-	report(v, m)
+	reportMistake(v, m)
 }

@@ -26,10 +26,10 @@ var priceKinds = []string{"machine", "volume", "address"}
 // file seems to be meant for the handler, the error names that file instead, because a budget would have no effect.
 func PricesOf(fsys fs.FS, handler string) (*properties.Values, error) {
 	file := Path(Prices, strings.ToLower(handler))
-	f, err := parse(fsys, file)
+	f, err := parseFile(fsys, file)
 	if errors.Is(err, fs.ErrNotExist) {
 		misnamed := slices.DeleteFunc(strayPrices(fsys), func(p diag.Problem) bool {
-			return !slices.Contains(nearPrices(path.Base(p.Place.File)), path.Base(file))
+			return !slices.Contains(intendedPriceFile(path.Base(p.Place.File)), path.Base(file))
 		})
 		if problem := properties.Err(misnamed); problem != nil {
 			return nil, problem
@@ -56,8 +56,8 @@ func checkPrices(v *properties.Values) {
 		switch _, invalid := properties.Amount(e.Value); {
 		case e.Key == KeyDate, e.Key == KeyCurrency, v.Wrong(e.Key), v.Map[e.Key] != e.Value:
 		case !slices.ContainsFunc(parts, func(part string) bool { return slices.Contains(priceKinds, part) }):
-			names := nearPriceKeys(parts)
-			v.Suggest(v.Add(diag.XPropertyKey, e.KeySpan, detail(diag.KindName, e.Key)), e.Key, names)
+			names := similarPriceKeys(parts)
+			v.Suggest(v.Add(diag.XPropertyKey, e.KeySpan, newDetail(diag.KindName, e.Key)), e.Key, names)
 			meant[names[0]] = true
 		case invalid != nil:
 			v.Refuse(e, invalid.Reason)
@@ -72,7 +72,7 @@ func checkPrices(v *properties.Values) {
 }
 
 // similarPriceKeys returns the valid keys that the parts of an invalid key may stand for. It returns at least one.
-func nearPriceKeys(parts []string) []string {
+func similarPriceKeys(parts []string) []string {
 	key := strings.Join(parts, ".")
 	if names := near.Names(key, []string{KeyDate, KeyCurrency}); len(names) > 0 {
 		return names
@@ -94,13 +94,13 @@ func strayPrices(fsys fs.FS) (found []diag.Problem) {
 	entries, _ := fs.ReadDir(fsys, Prices)
 	have := Names(fsys, Prices)
 	for _, e := range entries {
-		name := nameOf(e)
+		name := entryName(e)
 		if isIgnored(name) || slices.Contains(priceFiles(), name) {
 			continue
 		}
 
-		meant := nearPrices(name)
-		p := stray(Prices, name, meant)
+		meant := intendedPriceFile(name)
+		p := strayFinding(Prices, name, meant)
 		if slices.ContainsFunc(meant, func(file string) bool { return !slices.Contains(have, stem(file)) }) {
 			p.Set = diag.SetTo(diag.Severe)
 		}
@@ -120,7 +120,7 @@ func priceFiles() (files []string) {
 
 // intendedPriceFile returns the price file that a name probably stands for, such as iaas-ec2.properties for
 // ec2.properties. The result has at most one item.
-func nearPrices(name string) []string {
+func intendedPriceFile(name string) []string {
 	word := strings.ToLower(stem(name))
 	word = strings.NewReplacer("aws", "ec2", "amazon", "ec2", "vsphere", "vmware").Replace(word)
 

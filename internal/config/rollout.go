@@ -16,7 +16,7 @@ func RolloutPath(environment string) string { return Environments + "/" + enviro
 func Rollouts(fsys fs.FS, base string) []string {
 	files := []string{path.Join(base, model.RolloutFile)}
 	if fsys != nil {
-		for _, name := range namesWith(fsys, Environments, rollout.Ext) {
+		for _, name := range namesWithExtension(fsys, Environments, rollout.Ext) {
 			files = append(files, RolloutPath(name))
 		}
 	}

@@ -44,7 +44,7 @@ func (e Environment) checkOneServer(fsys fs.FS, targets []properties.Entry) {
 		if entry.Key != KeyTarget {
 			e.Refuse(entry, diag.Say("one server has one target for all machines; delete this line"))
 			// ReadTarget reports a parse error.
-		} else if f, err := parse(fsys, Path(Targets, entry.Value)); err == nil {
+		} else if f, err := parseFile(fsys, Path(Targets, entry.Value)); err == nil {
 			e.checkServerTarget(entry, f)
 		}
 	}

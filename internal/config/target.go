@@ -19,8 +19,8 @@ const (
 
 	// These are suffixes of key names. The first key lists the names of volumes. The second kind of key configures one
 	// volume.
-	volumesSuffix = ".use-block-storage"
-	volumeSuffix  = "<volume>"
+	volumeListSuffix = ".use-block-storage"
+	volumeSuffix     = "<volume>"
 )
 
 // Handlers returns the names of the handlers that the target of an environment can have.
@@ -48,24 +48,24 @@ func targetKeys(h targetkeys.Handler) []targetkeys.Key {
 // that they may override.
 func ReadTarget(fsys fs.FS, name string, instances func() []*model.Instance) (*properties.Values, error) {
 	file := Path(Targets, name)
-	f, err := parse(fsys, file)
+	f, err := parseFile(fsys, file)
 	if err != nil {
 		return nil, err
 	}
 
 	handler := strings.ToLower(targetkeys.WithoutAlias(f.Value(keyHandler)))
 	h, _ := targetkeys.Find(handler)
-	schema := properties.Schema{Keys: keysOf(targetKeys(h)), References: true}
+	schema := properties.Schema{Keys: schemaKeys(targetKeys(h)), References: true}
 	switch {
 	// All other keys belong in the target.properties of the components.
 	case handler == localHandler, handler == dockerHandler:
 		allowed := []string{keyHandler, "docker.endpoint", "expires", "network"}
-		schema.Keys = slices.DeleteFunc(keysOf(targetKeys(docker())), func(k properties.Key) bool {
+		schema.Keys = slices.DeleteFunc(schemaKeys(targetKeys(findDockerHandler())), func(k properties.Key) bool {
 			return !slices.Contains(allowed, k.Name)
 		})
 		schema.Unknown = diag.XEnvironmentName
 	case !slices.Contains(Handlers(), handler): // The keys of this handler are unknown.
-		schema.Keys = keysOf(targetkeys.Common)
+		schema.Keys = schemaKeys(targetkeys.Common)
 		schema.Open = true
 	}
 
@@ -73,34 +73,34 @@ func ReadTarget(fsys fs.FS, name string, instances func() []*model.Instance) (*p
 	checkHandler(v, handler)
 
 	if schema.Unknown != "" {
-		explainUnknown(v, docker())
+		explainMisplacedKeys(v, findDockerHandler())
 	} else if !schema.Open {
 		checkRequired(v, h)
 		checkVolumes(fsys, v, h, instances)
 	}
 
-	for _, m := range mistakesOf(v, h) {
-		if m.Kind == targetkeys.Invalid && dataCanFix(m, h, instances) {
+	for _, m := range certainMistakes(v, h) {
+		if m.Kind == targetkeys.Invalid && instanceDataCanFix(m, h, instances) {
 			m.Kind = targetkeys.Doubtful
 		}
-		report(v, m)
+		reportMistake(v, m)
 	}
 
 	if h.IsCloud() {
-		checkExtra(fsys, v)
+		checkExtraUserData(fsys, v)
 	}
 
 	return v, nil
 }
 
-func docker() targetkeys.Handler {
+func findDockerHandler() targetkeys.Handler {
 	h, _ := targetkeys.Find(dockerHandler)
 	return h
 }
 
 // explainMisplacedKeys rewrites the findings about keys that the handler knows, but that its target in an environment
 // cannot have. They then say where the keys belong.
-func explainUnknown(v *properties.Values, h targetkeys.Handler) {
+func explainMisplacedKeys(v *properties.Values, h targetkeys.Handler) {
 	keys := targetKeys(h)
 	for i := range v.Problems {
 		if p := &v.Problems[i]; p.Code == diag.XEnvironmentName {
@@ -123,7 +123,7 @@ func checkHandler(v *properties.Values, handler string) {
 		v.Missing(keyHandler)
 
 	default:
-		p := v.Add(diag.XEnvironmentName, e.ValueSpan, detail(diag.KindName, e.Value))
+		p := v.Add(diag.XEnvironmentName, e.ValueSpan, newDetail(diag.KindName, e.Value))
 		names := near.Names(handler, Handlers())
 		if slices.Contains(Handlers(), "iaas-"+handler) {
 			names = []string{"iaas-" + handler}
@@ -149,7 +149,7 @@ func checkRequired(v *properties.Values, h targetkeys.Handler) {
 
 // checkVolumes adds a finding for each key of a volume that neither the file nor the model names.
 func checkVolumes(fsys fs.FS, v *properties.Values, h targetkeys.Handler, instances func() []*model.Instance) {
-	i := slices.IndexFunc(h.Keys, func(k targetkeys.Key) bool { return strings.HasSuffix(k.Name, volumesSuffix) })
+	i := slices.IndexFunc(h.Keys, func(k targetkeys.Key) bool { return strings.HasSuffix(k.Name, volumeListSuffix) })
 	if i < 0 {
 		return
 	}
@@ -170,7 +170,7 @@ func checkVolumes(fsys fs.FS, v *properties.Values, h targetkeys.Handler, instan
 		}
 
 		if !complete {
-			volumes = slices.Concat(volumes, namedBy(instances(), list), modelVolumes(fsys, instances()))
+			volumes = slices.Concat(volumes, instanceDataItems(instances(), list), modelVolumes(fsys, instances()))
 			complete = true
 			if slices.Contains(volumes, volume) {
 				continue
@@ -182,7 +182,7 @@ func checkVolumes(fsys fs.FS, v *properties.Values, h targetkeys.Handler, instan
 			names = append(names, prefix+name)
 		}
 
-		p := v.Add(diag.XUnknownVolume, e.KeySpan, detail(diag.KindName, volume), detail(diag.KindExpected, list))
+		p := v.Add(diag.XUnknownVolume, e.KeySpan, newDetail(diag.KindName, volume), newDetail(diag.KindExpected, list))
 		v.Suggest(p, e.Key, names)
 	}
 }
@@ -197,7 +197,7 @@ func modelVolumes(fsys fs.FS, instances []*model.Instance) (names []string) {
 		files, _ := fs.Glob(fsys, pattern) // The pattern is valid.
 		for _, file := range files {
 			// The checks of the model report parse errors.
-			if f, err := parse(fsys, file); err == nil {
+			if f, err := parseFile(fsys, file); err == nil {
 				list := f.Value("machine.volumes") + "," + f.Value(model.DockerVolumes)
 				names = append(names, targetkeys.VolumeNames(list)...)
 			}
@@ -208,7 +208,7 @@ func modelVolumes(fsys fs.FS, instances []*model.Instance) (names []string) {
 }
 
 // instanceDataItems returns the list items that the data of any instance have for a key, sorted and without duplicates.
-func namedBy(instances []*model.Instance, key string) (names []string) {
+func instanceDataItems(instances []*model.Instance, key string) (names []string) {
 	for _, i := range model.Walk(instances) {
 		names = append(names, targetkeys.Items(i.Data[key])...)
 	}
@@ -220,12 +220,12 @@ func namedBy(instances []*model.Instance, key string) (names []string) {
 // because such a file may have keys of other tools, and not every deployment uses it.
 func CheckDefinition(name string, f *properties.File) []diag.Problem {
 	h, _ := targetkeys.Find(f.Value(keyHandler))
-	schema := properties.Schema{Keys: keysOf(targetKeys(h)), References: true, Open: true}
+	schema := properties.Schema{Keys: schemaKeys(targetKeys(h)), References: true, Open: true}
 	v := schema.Read(name, f)
-	for _, m := range mistakesOf(v, h) {
+	for _, m := range certainMistakes(v, h) {
 		// The data of instances can add missing keys.
 		if _, written := f.Find(m.Key); written && m.Kind != targetkeys.Missing {
-			report(v, m)
+			reportMistake(v, m)
 		}
 	}
 
@@ -251,14 +251,14 @@ func CheckDatum(key, value string) *properties.Invalid {
 		k, known = targetkeys.Known(h.Keys, key)
 	}
 
-	if check := typeOf(k); check != nil {
+	if check := validatorFor(k); check != nil {
 		if _, invalid := check(value); invalid != nil {
 			return invalid
 		}
 	}
 
 	for _, m := range h.Mistakes(map[string]string{key: value}) {
-		if m.Key == key && m.With == nil && !isLate(value) {
+		if m.Key == key && m.With == nil && !isResolvedLater(value) {
 			return &properties.Invalid{Reason: m.Reason}
 		}
 	}

@@ -41,11 +41,11 @@ func VariableOf(key string) (v Variable, ok bool) {
 	return v, ok
 }
 
-var variableName = regexp.MustCompile(`^\w[\w.-]*$`)
+var variableNamePattern = regexp.MustCompile(`^\w[\w.-]*$`)
 
 // IsVariableName reports whether users may set a variable.
 func IsVariableName(name string) bool {
-	return variableName.MatchString(name) && !strings.HasPrefix(name, "ROBOCONF_")
+	return variableNamePattern.MatchString(name) && !strings.HasPrefix(name, "ROBOCONF_")
 }
 
 // VariablesFile returns the path of the file with the variables of an environment. The name "" stands for the lab.
@@ -58,7 +58,7 @@ func VariablesFile(environment string) string {
 
 // ReadLab reads LabFile. If the file does not exist, the result is empty.
 func ReadLab(fsys fs.FS) (*properties.Values, error) {
-	f, err := parse(fsys, LabFile)
+	f, err := parseFile(fsys, LabFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		f = properties.Parse("")
 	} else if err != nil {
@@ -73,7 +73,7 @@ func ReadLab(fsys fs.FS) (*properties.Values, error) {
 func checkVariables(values *properties.Values) {
 	for _, e := range values.File.Entries {
 		if v, ok := VariableOf(e.Key); ok && !IsVariableName(v.Name) {
-			values.Add(diag.XEnvironmentName, e.KeySpan, detail(diag.KindName, e.Key))
+			values.Add(diag.XEnvironmentName, e.KeySpan, newDetail(diag.KindName, e.Key))
 		}
 	}
 }
@@ -91,10 +91,10 @@ func VariablesIn(f *properties.File) Variables {
 
 // controlCharEscaper escapes control characters as \uXXXX, so that the checks do not mistake them for the backslashes
 // of a path.
-var controlCodes = strings.NewReplacer(`\`, `\\`, "\t", `\u0009`, "\n", `\u000a`, "\f", `\u000c`, "\r", `\u000d`)
+var controlCharEscaper = strings.NewReplacer(`\`, `\\`, "\t", `\u0009`, "\n", `\u000a`, "\f", `\u000c`, "\r", `\u000d`)
 
 // keyEscaper escapes the characters that would end a key, or turn it into a comment.
-var keyMarks = strings.NewReplacer(":", `\:`, "=", `\=`, "#", `\#`, "!", `\!`, " ", `\ `)
+var keyEscaper = strings.NewReplacer(":", `\:`, "=", `\=`, "#", `\#`, "!", `\!`, " ", `\ `)
 
 // CanStore reports whether a value survives being written to a file and read again. Readers drop some invisible
 // characters, which come with pasted text.
@@ -106,12 +106,12 @@ func CanStore(value string) bool {
 // Line returns the line of a properties file that sets a key to a value. The line is escaped so that it causes no
 // finding.
 func Line(key, value string) string {
-	written := controlCodes.Replace(value)
+	written := controlCharEscaper.Replace(value)
 	if strings.HasPrefix(written, " ") {
 		written = `\` + written
 	}
 
-	line := properties.Escape(keyMarks.Replace(controlCodes.Replace(key)) + " = " + written + "\n")
+	line := properties.Escape(keyEscaper.Replace(controlCharEscaper.Replace(key)) + " = " + written + "\n")
 	// Editors remove a trailing blank, so it must be escaped.
 	if value != "" && strings.HasSuffix(line, " \n") {
 		line = strings.TrimSuffix(line, " \n")

@@ -45,15 +45,15 @@ func Open(ctx context.Context, run Transport, q Request) (*Session, error) {
 		_ = out.CloseWithError(ctx.Err())
 	})
 
-	var complaint firstBytes
-	go func() { _ = out.CloseWithError(run(ctx, q.Command(), in, out, &complaint)) }()
+	var stderr firstBytes
+	go func() { _ = out.CloseWithError(run(ctx, q.Command(), in, out, &stderr)) }()
 
 	s := &Session{Sender: Sender{To: toHelper}, frames: bufio.NewReader(fromHelper), closed: ctx.Done(), Close: cancel}
 	noise, err := s.awaitGreeting()
 	// The transport has returned without a greeting. Docker prints its error message as normal output.
 	if err == io.EOF {
 		err = i18n.Errorf("no agent answers on its machine; roboconf status shows its state, and roboconf up or push "+
-			"replaces an agent of an earlier release (%s)", strings.TrimSpace(string(noise)+string(complaint)))
+			"replaces an agent of an earlier release (%s)", strings.TrimSpace(string(noise)+string(stderr)))
 	}
 
 	if err == nil {
@@ -87,11 +87,11 @@ func (s *Session) awaitGreeting() (noise firstBytes, err error) {
 
 // awaitReady reads the Ready frame, and stores its payload in s.Info if it has one.
 func (s *Session) awaitReady() error {
-	switch kind, payload, err := s.next(); {
+	switch kind, payload, err := s.nextFrame(); {
 	case err != nil:
 		return err
 	case kind != Ready:
-		return errLost
+		return errConnectionLost
 	case len(payload) > 0:
 		return json.Unmarshal(payload, &s.Info)
 	}
@@ -99,14 +99,14 @@ func (s *Session) awaitReady() error {
 	return nil
 }
 
-var errLost = i18n.Errorf("the connection to the machine was lost")
+var errConnectionLost = i18n.Errorf("the connection to the machine was lost")
 
 // nextFrame reads the next frame. It converts an Exit frame that carries a failure into an error.
-func (s *Session) next() (Kind, []byte, error) {
+func (s *Session) nextFrame() (Kind, []byte, error) {
 	kind, payload, err := ReadFrame(s.frames)
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), err == nil && kind == Exit && len(payload) == 0:
-		err = errLost
+		err = errConnectionLost
 	case err == nil && kind == Exit && len(payload) > 1:
 		err = &Failure{int(payload[0]), i18n.Errorf("%s", i18n.Unpack(string(payload[1:])))}
 	}
@@ -119,11 +119,11 @@ func (s *Session) next() (Kind, []byte, error) {
 func (s *Session) Run(in io.Reader, out, errOut io.Writer) (int, error) {
 	defer s.Close()
 
-	unanswered := make(chan struct{}, Window)
+	unacknowledged := make(chan struct{}, Window)
 	half, isConnection := out.(interface{ CloseWrite() error })
 	broken := make(chan error, 1)
 	go func() {
-		if err := s.sendInput(in, unanswered); err != nil && !isConnection {
+		if err := s.sendInput(in, unacknowledged); err != nil && !isConnection {
 			broken <- err
 			// Disconnect, so that the program does not mistake half of its input for all of it.
 			s.Close()
@@ -134,7 +134,7 @@ func (s *Session) Run(in io.Reader, out, errOut io.Writer) (int, error) {
 	}()
 
 	for {
-		kind, payload, err := s.next()
+		kind, payload, err := s.nextFrame()
 		switch {
 		case len(broken) > 0:
 			err = <-broken
@@ -145,8 +145,8 @@ func (s *Session) Run(in io.Reader, out, errOut io.Writer) (int, error) {
 			_, err = out.Write(payload)
 		case kind == ErrOutput:
 			_, err = errOut.Write(payload)
-		case kind == Consumed && len(unanswered) > 0:
-			<-unanswered
+		case kind == Consumed && len(unacknowledged) > 0:
+			<-unacknowledged
 		case kind == OutputEnd && isConnection:
 			err = half.CloseWrite()
 		}
@@ -159,10 +159,10 @@ func (s *Session) Run(in io.Reader, out, errOut io.Writer) (int, error) {
 
 // sendInput sends in as Input frames, within the limit of Window. It returns an error if reading fails midway. An input
 // that was never readable, as under nohup(1), counts as empty.
-func (s *Session) sendInput(in io.Reader, unanswered chan<- struct{}) error {
+func (s *Session) sendInput(in io.Reader, unacknowledged chan<- struct{}) error {
 	for buffer, begun := make([]byte, maxPayload), false; ; {
 		select {
-		case unanswered <- struct{}{}:
+		case unacknowledged <- struct{}{}:
 		case <-s.closed:
 			return context.Canceled
 		}

@@ -24,7 +24,7 @@ const (
 type Mux struct {
 	sender   *Sender
 	channels sync.Map // maps IDs to *channel
-	last     atomic.Uint32
+	lastID   atomic.Uint32
 	ended    chan struct{}
 }
 
@@ -32,7 +32,7 @@ type Mux struct {
 func NewMux(s *Session) *Mux {
 	m := &Mux{sender: &s.Sender, ended: make(chan struct{})}
 	go func() {
-		m.receive(s.frames, nil)
+		m.dispatchFrames(s.frames, nil)
 		s.Close()
 	}()
 	return m
@@ -45,7 +45,7 @@ func ServeMux(ctx context.Context, in io.Reader, out io.Writer, serve func(Reque
 	// dispatchFrames notices if the client is gone.
 	_, _ = io.WriteString(out, Greeting)
 	_ = m.sender.Send(Ready, nil)
-	go m.receive(in, serve)
+	go m.dispatchFrames(in, serve)
 
 	select {
 	case <-m.ended:
@@ -65,11 +65,11 @@ func (m *Mux) Ended() bool {
 
 // Run runs a helper command in a new channel, and copies in and out until the channel closes. It is a Transport.
 func (m *Mux) Run(ctx context.Context, command []string, in io.Reader, out, _ io.Writer) error {
-	c := m.add(m.last.Add(1))
+	c := m.addChannel(m.lastID.Add(1))
 	defer c.close()
 
 	if c.send(channelOpen, []byte(strings.Join(command, "\x00"))) != nil {
-		return errLost
+		return errConnectionLost
 	}
 
 	defer context.AfterFunc(ctx, c.close)()
@@ -82,7 +82,7 @@ func (m *Mux) Run(ctx context.Context, command []string, in io.Reader, out, _ io
 
 // dispatchFrames passes incoming frames to their channels until the input ends or the peer exceeds the Window. It never
 // waits for a channel. If serve is not nil, it calls serve for each new channel.
-func (m *Mux) receive(in io.Reader, serve func(Request, io.ReadWriter)) {
+func (m *Mux) dispatchFrames(in io.Reader, serve func(Request, io.ReadWriter)) {
 	defer close(m.ended)
 
 	for {
@@ -98,7 +98,7 @@ func (m *Mux) receive(in io.Reader, serve func(Request, io.ReadWriter)) {
 		case kind == channelOpen && serve != nil:
 			// serve refuses an empty request.
 			q, _ := ParseRequest(strings.Split(string(data), "\x00")[1:])
-			added := m.add(id)
+			added := m.addChannel(id)
 			go func() {
 				serve(q, added)
 				added.close()
@@ -108,8 +108,8 @@ func (m *Mux) receive(in io.Reader, serve func(Request, io.ReadWriter)) {
 			return
 		case kind == channelData:
 			c.inbox <- data
-		case kind == channelRead && len(c.unanswered) > 0:
-			<-c.unanswered
+		case kind == channelRead && len(c.unacknowledged) > 0:
+			<-c.unacknowledged
 		case kind == channelClose:
 			m.channels.Delete(id)
 			close(c.inbox)
@@ -124,19 +124,19 @@ type channel struct {
 	id               uint32
 	inbox            chan []byte
 	unread           []byte
-	unanswered       chan struct{}
+	unacknowledged   chan struct{}
 	closed, peerGone chan struct{}
 	once             sync.Once
 }
 
-func (m *Mux) add(id uint32) *channel {
+func (m *Mux) addChannel(id uint32) *channel {
 	c := &channel{
-		mux:        m,
-		id:         id,
-		inbox:      make(chan []byte, Window),
-		unanswered: make(chan struct{}, Window),
-		closed:     make(chan struct{}),
-		peerGone:   make(chan struct{}),
+		mux:            m,
+		id:             id,
+		inbox:          make(chan []byte, Window),
+		unacknowledged: make(chan struct{}, Window),
+		closed:         make(chan struct{}),
+		peerGone:       make(chan struct{}),
 	}
 
 	m.channels.Store(id, c)
@@ -163,7 +163,7 @@ func (c *channel) Read(p []byte) (int, error) {
 		case <-c.closed:
 		case <-c.mux.ended:
 			if len(c.inbox) == 0 {
-				return 0, errLost
+				return 0, errConnectionLost
 			}
 			c.unread, more = <-c.inbox
 		}
@@ -183,9 +183,9 @@ func (c *channel) Read(p []byte) (int, error) {
 
 func (c *channel) Write(p []byte) (n int, err error) {
 	for n < len(p) && err == nil {
-		err = errLost
+		err = errConnectionLost
 		select {
-		case c.unanswered <- struct{}{}:
+		case c.unacknowledged <- struct{}{}:
 			end := min(len(p), n+maxPayload-idSize)
 			err = c.send(channelData, p[n:end])
 			n = end

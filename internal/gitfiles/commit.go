@@ -16,11 +16,11 @@ type Head struct {
 // HeadOf returns the commit that is checked out in a folder, whose path must be absolute. It returns false if no commit
 // contains the folder, or if git cannot tell.
 func HeadOf(ctx context.Context, dir string) (h Head, known bool) {
-	if repositoryOf(dir) == "" {
+	if findRepository(dir) == "" {
 		return h, false
 	}
 
-	out, err := git(ctx, dir, "rev-parse", "--show-prefix", "HEAD", "HEAD:./").Output()
+	out, err := gitCommand(ctx, dir, "rev-parse", "--show-prefix", "HEAD", "HEAD:./").Output()
 	lines := strings.Split(string(out), "\n")
 	if err != nil || len(lines) != 4 {
 		return h, false
@@ -29,18 +29,19 @@ func HeadOf(ctx context.Context, dir string) (h Head, known bool) {
 	prefix := lines[0]
 	h.Commit = lines[1]
 	// If this fails, the subject is empty.
-	object, _ := git(ctx, dir, "cat-file", "commit", h.Commit).Output()
+	object, _ := gitCommand(ctx, dir, "cat-file", "commit", h.Commit).Output()
 	_, message, _ := strings.Cut(string(object), "\n\n")
 	h.Subject, _, _ = strings.Cut(message, "\n")
 
-	options, safe := withoutFilters(ctx, dir)
+	options, safe := disableFilterOptions(ctx, dir)
 	if !safe {
 		return Head{}, false
 	}
 
 	// Each entry is "XY PATH", with the path from the top of the work tree (git-status(1), Porcelain Format Version 1).
-	out, err = git(ctx, dir, append(options, "status", "--porcelain", "-z", "--untracked-files=all", "--no-renames",
-		"--ignore-submodules=dirty", "--", ".")...).Output()
+	out, err = gitCommand(ctx,
+		dir, append(options, "status", "--porcelain", "-z", "--untracked-files=all", "--no-renames",
+			"--ignore-submodules=dirty", "--", ".")...).Output()
 	for entry := range strings.SplitSeq(string(out), "\x00") {
 		if len(entry) > 3 && (entry[0] != '?' || !isStray(entry[3:])) {
 			h.Changed = append(h.Changed, strings.TrimPrefix(entry[3:], prefix))
@@ -52,9 +53,9 @@ func HeadOf(ctx context.Context, dir string) (h Head, known bool) {
 
 // disableFilterOptions returns the options that keep git from running filters when it compares a file
 // (gitattributes(5)). It returns false if one of the filters cannot be named in an option.
-func withoutFilters(ctx context.Context, dir string) (options []string, safe bool) {
+func disableFilterOptions(ctx context.Context, dir string) (options []string, safe bool) {
 	// The command fails if there are no filters.
-	keys, _ := git(ctx, dir, "config", "--name-only", "--get-regexp", `^filter\.`).Output()
+	keys, _ := gitCommand(ctx, dir, "config", "--name-only", "--get-regexp", `^filter\.`).Output()
 	for key := range strings.Lines(string(keys)) {
 		options = append(options, "-c", strings.TrimSuffix(key, "\n")+"=")
 	}
@@ -70,7 +71,7 @@ type Object struct {
 
 // Objects returns the files that a commit has below a folder, by name.
 func Objects(ctx context.Context, dir, commit string) (map[string]Object, error) {
-	out, err := git(ctx, dir, "ls-tree", "-r", "-z", "--long", commit).Output()
+	out, err := gitCommand(ctx, dir, "ls-tree", "-r", "-z", "--long", commit).Output()
 	all := map[string]Object{}
 	for entry := range strings.SplitSeq(string(out), "\x00") {
 		head, name, _ := strings.Cut(entry, "\t")
@@ -85,5 +86,5 @@ func Objects(ctx context.Context, dir, commit string) (map[string]Object, error)
 
 // Read returns the content of the object. dir is a folder in its repository.
 func (o Object) Read(ctx context.Context, dir string) ([]byte, error) {
-	return git(ctx, dir, "cat-file", "blob", o.ID).Output()
+	return gitCommand(ctx, dir, "cat-file", "blob", o.ID).Output()
 }

@@ -20,7 +20,7 @@ func hasRepository(dir string) bool {
 
 // findRepository returns the nearest folder with .git at or above dir, which must be absolute. It returns "" if there
 // is none.
-func repositoryOf(dir string) string {
+func findRepository(dir string) string {
 	for !hasRepository(dir) {
 		if filepath.Dir(dir) == dir {
 			return ""
@@ -49,14 +49,14 @@ func WorkTree(project string) string {
 // listWithGit returns the tracked files below a folder, and the untracked files that are not ignored. The name of a
 // nested repository ends with a slash. known is false if git is not installed, or if the folder is outside of a
 // repository or ignored by it.
-func askGit(ctx context.Context, dir string) (files []File, known bool, err error) {
-	top := repositoryOf(dir)
+func listWithGit(ctx context.Context, dir string) (files []File, known bool, err error) {
+	top := findRepository(dir)
 	if top == "" {
 		return nil, false, nil
 	}
 
 	var message bytes.Buffer
-	list := git(ctx, dir, "ls-files", "-z", "-t", "--cached", "--others", "--exclude-standard")
+	list := gitCommand(ctx, dir, "ls-files", "-z", "-t", "--cached", "--others", "--exclude-standard")
 	list.Stderr = &message
 	out, err := list.Output()
 
@@ -82,7 +82,7 @@ func askGit(ctx context.Context, dir string) (files []File, known bool, err erro
 		}
 	}
 
-	if len(files) == 0 && dir != top && git(ctx, dir, "check-ignore", "-q", ".").Run() == nil {
+	if len(files) == 0 && dir != top && gitCommand(ctx, dir, "check-ignore", "-q", ".").Run() == nil {
 		return nil, false, nil
 	}
 
@@ -107,7 +107,7 @@ func hasIndex(top string) bool {
 
 // gitCommand returns a git command that never starts a program from the repository's configuration. core.fsmonitor may
 // name such a program, and so may the transport with which a partial clone fetches missing objects (git-config(1)).
-func git(ctx context.Context, dir string, args ...string) *exec.Cmd {
+func gitCommand(ctx context.Context, dir string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "git", append([]string{"-C", dir, "-c", "core.fsmonitor=false"}, args...)...)
 
 	// In a hook of git, these variables name the repository of the hook (githooks(5)).

@@ -81,12 +81,12 @@ func (q Query) run(ctx context.Context) (*lister, error) {
 	}
 
 	l := &lister{ctx: ctx, dir: dir, also: q.Also}
-	l.own, err = q.patterns(dir)
+	l.overrides, err = q.overridePatterns(dir)
 	if err != nil {
 		return nil, err
 	}
 
-	if err := l.list("."); err != nil {
+	if err := l.listRepository("."); err != nil {
 		return nil, err
 	}
 
@@ -97,20 +97,20 @@ func (q Query) run(ctx context.Context) (*lister, error) {
 
 // overridePatterns returns the patterns that take precedence over git's patterns. They come from the IgnoreFile of Also
 // and of dir, and from Without.
-func (q Query) patterns(dir string) (list patterns, err error) {
+func (q Query) overridePatterns(dir string) (list patterns, err error) {
 	if q.Also != "" {
-		if list, err = readOwn(q.Also); err != nil {
+		if list, err = readIgnoreFile(q.Also); err != nil {
 			return nil, err
 		}
 		// After an error, inner is not a local path.
 		inner, _ := filepath.Rel(q.Also, dir)
-		list = list.inside(filepath.ToSlash(inner))
+		list = list.relativeTo(filepath.ToSlash(inner))
 	}
 
-	own, err := readOwn(dir)
+	own, err := readIgnoreFile(dir)
 	list = append(list, own...)
 	for _, name := range q.Without {
-		list = append(list, literal(name))
+		list = append(list, literalPattern(name))
 	}
 
 	return list, err
@@ -122,18 +122,20 @@ type lister struct {
 	dir  string
 	also string // see Query.Also
 	// overrides contains the result of Query.overridePatterns.
-	own   patterns
-	files []File
+	overrides patterns
+	files     []File
 	// visited records each folder that walk visits, with the .gitignore patterns for its entries. It is nil if that is
 	// not needed.
 	visited map[string]patterns
 }
 
-func (l *lister) path(name string) string { return filepath.Join(l.dir, filepath.FromSlash(name)) }
+func (l *lister) absolutePath(name string) string {
+	return filepath.Join(l.dir, filepath.FromSlash(name))
+}
 
 // listRepository adds the files of the top folder or of a nested repository.
-func (l *lister) list(folder string) error {
-	found, known, err := askGit(l.ctx, l.path(folder))
+func (l *lister) listRepository(folder string) error {
+	found, known, err := listWithGit(l.ctx, l.absolutePath(folder))
 	if err != nil {
 		return err
 	}
@@ -141,11 +143,11 @@ func (l *lister) list(folder string) error {
 	if !known {
 		var ignore patterns
 		if folder == "." {
-			if ignore, err = l.inherited(); err != nil {
+			if ignore, err = l.inheritedPatterns(); err != nil {
 				return err
 			}
 		}
-		return l.walk(folder, ignore, state{all: true})
+		return l.walk(folder, ignore, walkState{addAll: true})
 	}
 
 	if folder != "." {
@@ -154,12 +156,12 @@ func (l *lister) list(folder string) error {
 		}
 	}
 
-	if err := l.add(slices.DeleteFunc(found, l.excluder())); err != nil {
+	if err := l.addExisting(slices.DeleteFunc(found, l.excluder())); err != nil {
 		return err
 	}
 
-	if folder == "." && slices.ContainsFunc(l.own, func(p pattern) bool { return p.keeps }) {
-		return l.walk(folder, nil, state{})
+	if folder == "." && slices.ContainsFunc(l.overrides, func(p pattern) bool { return p.negated }) {
+		return l.walk(folder, nil, walkState{})
 	}
 
 	return nil
@@ -180,9 +182,10 @@ func (l *lister) excluder() func(File) bool {
 		s, ok := folders[name]
 		if !ok {
 			s = lookup(path.Dir(name))
-			info, err := os.Lstat(l.path(name))
+			info, err := os.Lstat(l.absolutePath(name))
 			s = folderState{
-				max(s.rule, l.own.last(name, true)), s.gone || (err == nil && !info.IsDir()), s.stray || isStray(name),
+				max(s.rule, l.overrides.lastMatch(name, true)), s.gone ||
+					(err == nil && !info.IsDir()), s.stray || isStray(name),
 			}
 			folders[name] = s
 		}
@@ -193,21 +196,21 @@ func (l *lister) excluder() func(File) bool {
 	return func(f File) bool {
 		name, isFolder := strings.CutSuffix(f.Name, "/")
 		s := lookup(path.Dir(name))
-		rule := max(s.rule, l.own.last(name, isFolder))
-		return s.gone || l.own.excludes(rule) || (rule < 0 && !f.Tracked && (s.stray || isStray(name)))
+		rule := max(s.rule, l.overrides.lastMatch(name, isFolder))
+		return s.gone || l.overrides.excludes(rule) || (rule < 0 && !f.Tracked && (s.stray || isStray(name)))
 	}
 }
 
 // addExisting adds the files from git that exist on disk. A folder among them is a submodule or a nested repository,
 // and is listed recursively.
-func (l *lister) add(found []File) error {
+func (l *lister) addExisting(found []File) error {
 	errs := make([]error, len(found))
 	var group sync.WaitGroup
 	for first, step := 0, runtime.GOMAXPROCS(0); first < step; first++ {
 		group.Go(func() {
 			for i := first * len(found) / step; i < (first+1)*len(found)/step; i++ {
 				found[i].Name = strings.TrimSuffix(found[i].Name, "/")
-				found[i].Info, errs[i] = os.Lstat(l.path(found[i].Name))
+				found[i].Info, errs[i] = os.Lstat(l.absolutePath(found[i].Name))
 			}
 		})
 	}
@@ -216,13 +219,13 @@ func (l *lister) add(found []File) error {
 	l.files = slices.Grow(l.files, len(found))
 	for i, f := range found {
 		switch err := errs[i]; {
-		case isGone(err):
+		case isNotExist(err):
 		case err != nil:
 			return err
 		case isFileOrLink(f.Info.Mode()):
 			l.files = append(l.files, f)
-		case f.Info.IsDir() && hasRepository(l.path(f.Name)):
-			if err := l.list(f.Name); err != nil {
+		case f.Info.IsDir() && hasRepository(l.absolutePath(f.Name)):
+			if err := l.listRepository(f.Name); err != nil {
 				return err
 			}
 		}
@@ -238,6 +241,8 @@ func isStray(name string) bool {
 	return textfile.IsStray(base) && base != "4913"
 }
 
-func isGone(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) }
+func isNotExist(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
+}
 
 func isFileOrLink(mode fs.FileMode) bool { return mode.IsRegular() || mode&fs.ModeSymlink != 0 }

@@ -46,7 +46,7 @@ func runGit(t testing.TB, dir string, args ...string) {
 	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
 
 	args = append([]string{"-c", "user.name=Test", "-c", "user.email=test@example.org"}, args...)
-	if out, err := git(t.Context(), dir, args...).CombinedOutput(); err != nil {
+	if out, err := gitCommand(t.Context(), dir, args...).CombinedOutput(); err != nil {
 		t.Fatalf("git %v: %v\n%s", args, err, out)
 	}
 }
@@ -238,14 +238,14 @@ func FuzzPattern(f *testing.F) {
 			return
 		}
 
-		if p, ok := parse(line); ok && p.parts != nil {
+		if p, ok := parsePattern(line); ok && p.parts != nil {
 			if p.matches(name, false) && !p.matches(name, true) {
 				t.Errorf("%q matches the file %q, but not the folder", line, name)
 			}
-			patterns{p}.keepBelow(name)
+			patterns{p}.mayKeepBelow(name)
 		}
 
-		if !literal(name).matches(name, false) {
+		if !literalPattern(name).matches(name, false) {
 			t.Errorf("%q does not match itself", name)
 		}
 	})

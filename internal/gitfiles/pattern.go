@@ -18,11 +18,11 @@ type pattern struct {
 	base string
 	// parts has a pattern for path.Match, or "**", for each path element. A pattern that is not anchored has one part,
 	// which matches the last element of a name.
-	parts   []string
-	anchor  bool
-	folders bool
+	parts       []string
+	anchored    bool
+	foldersOnly bool
 	// negated is set for a pattern that starts with "!", and so keeps the files that it matches.
-	keeps bool
+	negated bool
 }
 
 // patterns is a list in which the last pattern that matches decides.
@@ -48,7 +48,7 @@ func readGitignore(dir, name string) (patterns, error) {
 
 	var list patterns
 	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
-		if p, ok := parse(strings.TrimRight(line, "\r\n")); ok && p.parts != nil {
+		if p, ok := parsePattern(strings.TrimRight(line, "\r\n")); ok && p.parts != nil {
 			p.base = base
 			list = append(list, p)
 		}
@@ -58,11 +58,11 @@ func readGitignore(dir, name string) (patterns, error) {
 }
 
 // readIgnoreFile reads the IgnoreFile of a folder. A missing file has no patterns.
-func readOwn(dir string) (patterns, error) {
+func readIgnoreFile(dir string) (patterns, error) {
 	file := filepath.Join(dir, IgnoreFile)
 
 	text, _, err := textfile.Read(os.DirFS(dir), IgnoreFile)
-	if isGone(err) {
+	if isNotExist(err) {
 		return nil, nil
 	}
 	if err != nil {
@@ -72,7 +72,7 @@ func readOwn(dir string) (patterns, error) {
 	var list patterns
 	for n, line := range strings.Split(textfile.Plain(text), "\n") {
 		line = strings.TrimSpace(line)
-		switch p, ok := parse(line); {
+		switch p, ok := parsePattern(line); {
 		case !ok:
 			return nil, i18n.Errorf("read %s:%d: %q is not a valid pattern; * matches any characters, ? matches one, "+
 				"[a-z] matches one of a range", file, n+1, line)
@@ -85,13 +85,13 @@ func readOwn(dir string) (patterns, error) {
 }
 
 // bracketTranslator translates the bracket expressions of fnmatch(3) for path.Match.
-var classes = strings.NewReplacer(`\[`, `\[`, "[!", "[^", "[:digit:]", "0-9", "[:alpha:]", "a-zA-Z",
+var bracketTranslator = strings.NewReplacer(`\[`, `\[`, "[!", "[^", "[:digit:]", "0-9", "[:alpha:]", "a-zA-Z",
 	"[:alnum:]", "a-zA-Z0-9", "[:lower:]", "a-z", "[:upper:]", "A-Z", "[:xdigit:]", "0-9a-fA-F", "[:space:]", " \t",
 	"[-", `[\-`, `\-`, `\-`, "-]", `\-]`)
 
 // parsePattern returns the pattern of a line, and false if it is invalid. The pattern of a comment or an empty line has
 // no parts.
-func parse(line string) (p pattern, ok bool) {
+func parsePattern(line string) (p pattern, ok bool) {
 	for strings.HasSuffix(line, " ") && !strings.HasSuffix(line, `\ `) {
 		line = line[:len(line)-1]
 	}
@@ -100,12 +100,12 @@ func parse(line string) (p pattern, ok bool) {
 		return p, true
 	}
 
-	line, p.keeps = strings.CutPrefix(line, "!")
-	line, p.folders = strings.CutSuffix(line, "/")
-	p.anchor = strings.Contains(line, "/")
-	p.parts = strings.Split(classes.Replace(strings.TrimPrefix(line, "/")), "/")
+	line, p.negated = strings.CutPrefix(line, "!")
+	line, p.foldersOnly = strings.CutSuffix(line, "/")
+	p.anchored = strings.Contains(line, "/")
+	p.parts = strings.Split(bracketTranslator.Replace(strings.TrimPrefix(line, "/")), "/")
 	// A trailing ** matches what is inside a folder, not the folder itself.
-	if last := len(p.parts) - 1; p.anchor && p.parts[last] == "**" {
+	if last := len(p.parts) - 1; p.anchored && p.parts[last] == "**" {
 		p.parts = append(p.parts, "*")
 	}
 
@@ -115,21 +115,21 @@ func parse(line string) (p pattern, ok bool) {
 	})
 }
 
-var quote = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`)
+var globEscaper = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`)
 
 // literalPattern returns the pattern that excludes exactly one name.
-func literal(name string) pattern {
-	return pattern{parts: strings.Split(quote.Replace(name), "/"), anchor: true}
+func literalPattern(name string) pattern {
+	return pattern{parts: strings.Split(globEscaper.Replace(name), "/"), anchored: true}
 }
 
 // relativeTo rewrites the patterns so that they apply to names relative to a subfolder. If folder is not a subfolder,
 // it returns only the patterns that are not anchored.
-func (list patterns) inside(folder string) (inner patterns) {
+func (list patterns) relativeTo(folder string) (inner patterns) {
 	for _, p := range list {
-		if !p.anchor {
+		if !p.anchored {
 			inner = append(inner, p)
 		} else if fs.ValidPath(folder) {
-			inner = append(inner, p.inside(strings.Split(folder, "/"))...)
+			inner = append(inner, p.afterElements(strings.Split(folder, "/"))...)
 		}
 	}
 
@@ -137,7 +137,7 @@ func (list patterns) inside(folder string) (inner patterns) {
 }
 
 // afterElements returns what remains of an anchored pattern after it has matched the given path elements.
-func (p pattern) inside(elements []string) patterns {
+func (p pattern) afterElements(elements []string) patterns {
 	if len(elements) == 0 {
 		return patterns{p}
 	}
@@ -148,9 +148,9 @@ func (p pattern) inside(elements []string) patterns {
 	case len(rest.parts) == 0:
 		return nil
 	case p.parts[0] == "**":
-		return append(p.inside(elements[1:]), rest.inside(elements)...)
+		return append(p.afterElements(elements[1:]), rest.afterElements(elements)...)
 	case matchPart(p.parts[0], elements[0]):
-		return rest.inside(elements[1:])
+		return rest.afterElements(elements[1:])
 	}
 
 	return nil
@@ -161,13 +161,13 @@ func matchPart(part, element string) bool {
 	return ok
 }
 
-func (p pattern) matches(name string, folder bool) bool {
+func (p pattern) matches(name string, isFolder bool) bool {
 	name, below := strings.CutPrefix(name, p.base)
-	if !below || (p.folders && !folder) {
+	if !below || (p.foldersOnly && !isFolder) {
 		return false
 	}
 
-	if !p.anchor {
+	if !p.anchored {
 		return matchPart(p.parts[0], name[strings.LastIndexByte(name, '/')+1:])
 	}
 
@@ -199,9 +199,9 @@ func (p pattern) matches(name string, folder bool) bool {
 }
 
 // lastMatch returns the index of the last pattern that matches a name, or -1 if none does.
-func (list patterns) last(name string, folder bool) int {
+func (list patterns) lastMatch(name string, isFolder bool) int {
 	for i, p := range slices.Backward(list) {
-		if p.matches(name, folder) {
+		if p.matches(name, isFolder) {
 			return i
 		}
 	}
@@ -209,23 +209,23 @@ func (list patterns) last(name string, folder bool) int {
 }
 
 // lastMatchWithParents is like lastMatch, for a folder and all of its parent folders.
-func (list patterns) lastAbove(folder string) int {
+func (list patterns) lastMatchWithParents(folder string) int {
 	index := -1
 	for ; folder != "."; folder = path.Dir(folder) {
-		index = max(index, list.last(folder, true))
+		index = max(index, list.lastMatch(folder, true))
 	}
 	return index
 }
 
 // excludes reports whether the pattern at index, a result of lastMatch, excludes its name.
-func (list patterns) excludes(index int) bool { return index >= 0 && !list[index].keeps }
+func (list patterns) excludes(index int) bool { return index >= 0 && !list[index].negated }
 
 // mayKeepBelow reports whether a negated pattern names a path inside a folder. Other patterns do not apply in excluded
 // folders, so that !*.js does not add node_modules.
-func (list patterns) keepBelow(folder string) bool {
+func (list patterns) mayKeepBelow(folder string) bool {
 	elements := strings.Split(folder, "/")
 	return slices.ContainsFunc(list, func(p pattern) bool {
-		if !p.keeps || !p.anchor {
+		if !p.negated || !p.anchored {
 			return false
 		}
 

@@ -14,9 +14,9 @@ type View struct {
 	// Folders lists the folders that contain files or may get some, sorted. It includes ".".
 	Folders []string
 
-	own patterns
+	overrides patterns
 	// gitignores maps each folder to the patterns of its .gitignore and of the .gitignore files above it.
-	ignore map[string]patterns
+	gitignores map[string]patterns
 }
 
 // View lists the files, and the folders that are not ignored.
@@ -26,22 +26,22 @@ func (q Query) View(ctx context.Context) (*View, error) {
 		return nil, err
 	}
 
-	v := &View{Files: l.files, own: l.own, ignore: map[string]patterns{}}
+	v := &View{Files: l.files, overrides: l.overrides, gitignores: map[string]patterns{}}
 	l.files = nil
-	l.visited = v.ignore
+	l.visited = v.gitignores
 
-	if err := l.walk(".", nil, state{}); err != nil {
+	if err := l.walk(".", nil, walkState{}); err != nil {
 		return nil, err
 	}
 
 	// Tracked files may be in ignored folders.
 	for _, f := range v.Files {
 		for dir := path.Dir(f.Name); !v.HasFolder(dir); dir = path.Dir(dir) {
-			v.ignore[dir] = patterns{{parts: []string{"*"}}}
+			v.gitignores[dir] = patterns{{parts: []string{"*"}}}
 		}
 	}
 
-	for dir := range v.ignore { // sorted below
+	for dir := range v.gitignores { // sorted below
 		v.Folders = append(v.Folders, dir)
 	}
 
@@ -50,7 +50,7 @@ func (q Query) View(ctx context.Context) (*View, error) {
 }
 
 // TopView returns a view without files, in which every new entry of the top folder is admitted.
-func TopView() *View { return &View{Folders: []string{"."}, ignore: map[string]patterns{".": nil}} }
+func TopView() *View { return &View{Folders: []string{"."}, gitignores: map[string]patterns{".": nil}} }
 
 // HasFile reports whether a name is among Files.
 func (v *View) HasFile(name string) bool {
@@ -61,24 +61,24 @@ func (v *View) HasFile(name string) bool {
 
 // HasFolder reports whether a name is among Folders.
 func (v *View) HasFolder(name string) bool {
-	_, found := v.ignore[name]
+	_, found := v.gitignores[name]
 	return found
 }
 
 // Admits reports whether a new file or folder would be listed. It does not know the patterns that git has outside of
 // the folder, so a result of true may be wrong.
-func (v *View) Admits(name string, folder bool) bool {
+func (v *View) Admits(name string, isFolder bool) bool {
 	dir := path.Dir(name)
-	ignore, known := v.ignore[dir]
-	if rule := max(v.own.lastAbove(dir), v.own.last(name, folder)); known && rule >= 0 {
-		return v.own[rule].keeps || (folder && v.own[rule+1:].keepBelow(name))
+	ignore, known := v.gitignores[dir]
+	if rule := max(v.overrides.lastMatchWithParents(dir), v.overrides.lastMatch(name, isFolder)); known && rule >= 0 {
+		return v.overrides[rule].negated || (isFolder && v.overrides[rule+1:].mayKeepBelow(name))
 	}
 
 	if !known || path.Base(name) == ".git" || isStray(name) {
 		return false
 	}
 
-	return !ignore.excludes(ignore.last(name, folder)) || (folder && v.own.keepBelow(name))
+	return !ignore.excludes(ignore.lastMatch(name, isFolder)) || (isFolder && v.overrides.mayKeepBelow(name))
 }
 
 // Ignored returns a function that reports whether git ignores a file below dir. Neither the file nor its parent folders
@@ -89,14 +89,14 @@ func Ignored(ctx context.Context, dir string) (func(name string) bool, error) {
 		return nil, err
 	}
 
-	_, known, err := askGit(ctx, dir)
+	_, known, err := listWithGit(ctx, dir)
 	return func(name string) bool {
 		for at, c := range name {
 			if above := name[:at]; c == '/' && !v.HasFolder(above) && v.Admits(above, true) {
-				v.ignore[above] = v.ignore[path.Dir(above)]
+				v.gitignores[above] = v.gitignores[path.Dir(above)]
 			}
 		}
 		return !v.HasFile(name) &&
-			(!v.Admits(name, false) || (known && git(ctx, dir, "check-ignore", "-q", "./"+name).Run() == nil))
+			(!v.Admits(name, false) || (known && gitCommand(ctx, dir, "check-ignore", "-q", "./"+name).Run() == nil))
 	}, err
 }

@@ -10,27 +10,27 @@ import (
 )
 
 // walkState is what a walk knows about the current folder.
-type state struct {
+type walkState struct {
 	// addAll means that every file that .gitignore does not match is added. Otherwise only the files that IgnoreFile
 	// keeps are added.
-	all bool
+	addAll bool
 	// ignored is set if .gitignore matches the folder or one of its parents.
 	ignored bool
 }
 
 // inheritedPatterns returns the patterns from .gitignore files above l.dir that apply to its entries. Patterns that
 // ignore a whole folder on the way down do not count, because the user has chosen that folder.
-func (l *lister) inherited() (patterns, error) {
-	top := repositoryOf(l.dir)
+func (l *lister) inheritedPatterns() (patterns, error) {
+	top := findRepository(l.dir)
 	if top == "" && filepath.IsAbs(l.also) {
 		top = l.also
 	}
 
 	for ; top != ""; top = filepath.Dir(top) {
-		if way, err := filepath.Rel(top, l.dir); err != nil || way == "." {
+		if subPath, err := filepath.Rel(top, l.dir); err != nil || subPath == "." {
 			break
-		} else if filepath.IsLocal(way) {
-			return readGitignores(top, filepath.ToSlash(way))
+		} else if filepath.IsLocal(subPath) {
+			return readGitignores(top, filepath.ToSlash(subPath))
 		}
 	}
 
@@ -39,8 +39,8 @@ func (l *lister) inherited() (patterns, error) {
 
 // readGitignores reads the .gitignore files from dir down along the relative path subPath. It returns the patterns that
 // apply inside the last folder.
-func readGitignores(dir, way string) (list patterns, err error) {
-	for name := range strings.SplitSeq(way, "/") {
+func readGitignores(dir, subPath string) (list patterns, err error) {
+	for name := range strings.SplitSeq(subPath, "/") {
 		more, err := readGitignore(dir, ".")
 		if err != nil {
 			return nil, err
@@ -49,9 +49,9 @@ func readGitignores(dir, way string) (list patterns, err error) {
 		list = append(list, more...)
 		dir = filepath.Join(dir, name)
 
-		ignored := list.excludes(list.last(name, true))
-		list = list.inside(name)
-		if ignored || list.excludes(list.last("*", false)) { // as dist/* does
+		ignored := list.excludes(list.lastMatch(name, true))
+		list = list.relativeTo(name)
+		if ignored || list.excludes(list.lastMatch("*", false)) { // as dist/* does
 			list = nil
 		}
 	}
@@ -61,7 +61,7 @@ func readGitignores(dir, way string) (list patterns, err error) {
 
 // walk adds the files below a folder without running git. ignore contains the patterns of the .gitignore files above
 // the folder.
-func (l *lister) walk(folder string, ignore patterns, s state) error {
+func (l *lister) walk(folder string, ignore patterns, s walkState) error {
 	if err := l.ctx.Err(); err != nil {
 		return err
 	}
@@ -71,8 +71,8 @@ func (l *lister) walk(folder string, ignore patterns, s state) error {
 		return checkLimits(l.dir, l.files)
 	}
 
-	entries, err := os.ReadDir(l.path(folder))
-	if isGone(err) && folder != "." {
+	entries, err := os.ReadDir(l.absolutePath(folder))
+	if isNotExist(err) && folder != "." {
 		return nil
 	}
 	if err != nil {
@@ -80,7 +80,7 @@ func (l *lister) walk(folder string, ignore patterns, s state) error {
 	}
 
 	if !s.ignored {
-		more, err := readGitignore(l.path(folder), folder)
+		more, err := readGitignore(l.absolutePath(folder), folder)
 		if err != nil {
 			return err
 		}
@@ -91,28 +91,28 @@ func (l *lister) walk(folder string, ignore patterns, s state) error {
 		l.visited[folder] = ignore
 	}
 
-	inherited := l.own.lastAbove(folder)
+	inherited := l.overrides.lastMatchWithParents(folder)
 	for _, e := range entries {
 		name := path.Join(folder, e.Name())
 
-		rule := max(inherited, l.own.last(name, e.IsDir()))
-		inner := state{s.all, s.ignored || isStray(name) || ignore.excludes(ignore.last(name, e.IsDir()))}
-		kept := rule >= 0 && l.own[rule].keeps
+		rule := max(inherited, l.overrides.lastMatch(name, e.IsDir()))
+		inner := walkState{s.addAll, s.ignored || isStray(name) || ignore.excludes(ignore.lastMatch(name, e.IsDir()))}
+		kept := rule >= 0 && l.overrides[rule].negated
 		wanted := kept || (rule < 0 && !inner.ignored)
 		switch {
 		case isVersionControl(e):
-		case e.IsDir() && wanted && !kept && s.all && hasRepository(l.path(name)):
-			err = l.list(name)
-		case e.IsDir() && (wanted || l.own[rule+1:].keepBelow(name)):
+		case e.IsDir() && wanted && !kept && s.addAll && hasRepository(l.absolutePath(name)):
+			err = l.listRepository(name)
+		case e.IsDir() && (wanted || l.overrides[rule+1:].mayKeepBelow(name)):
 			err = l.walk(name, ignore, inner)
-		case isFileOrLink(e.Type()) && (kept || (wanted && s.all)):
+		case isFileOrLink(e.Type()) && (kept || (wanted && s.addAll)):
 			var info fs.FileInfo
 			if info, err = e.Info(); err == nil {
 				l.files = append(l.files, File{Name: name, Info: info})
 			}
 		}
 
-		if err != nil && !isGone(err) {
+		if err != nil && !isNotExist(err) {
 			return err
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // Errorf is like fmt.Errorf, for an error that can be translated. Without arguments, it is like errors.New.
 func Errorf(format Text, args ...any) error {
 	e := &textError{text: Textf(format, args...)}
-	for p := range pieces(string(format)) {
+	for p := range splitFormat(string(format)) {
 		if p.text != "%w" || p.arg < 0 || p.arg >= len(args) {
 			continue
 		}
@@ -91,16 +91,16 @@ func FromError(err error) Text {
 		return Textf("%s %s: %w", e.Op, e.Path, e.Err)
 	case interface{ Unwrap() []error }:
 		if reflect.TypeOf(err) == joinType {
-			return Join("\n", convert(e.Unwrap(), FromError)...)
+			return Join("\n", mapSlice(e.Unwrap(), FromError)...)
 		}
 	}
 
-	return withUsualCause(err)
+	return textWithKnownCause(err)
 }
 
 // textWithKnownCause returns the text of an error that is not Worded. If the text ends with a common system error, that
 // part can be translated.
-func withUsualCause(err error) Text {
+func textWithKnownCause(err error) Text {
 	var cause Text
 	for _, known := range libraryErrors {
 		if errors.Is(err, known.err) {

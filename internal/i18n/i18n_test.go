@@ -110,7 +110,7 @@ func TestRepeatedArgumentsAreLimited(t *testing.T) {
 		text = Textf("%[1]s%[1]s", text)
 	}
 
-	if n := len(text.String()); n > 2*longest {
+	if n := len(text.String()); n > 2*maxRenderedSize {
 		t.Errorf("it has %d bytes", n)
 	}
 }

@@ -22,36 +22,36 @@ func (t *Text) UnmarshalText(text []byte) error {
 }
 
 // jsonText is the JSON form of a Text. Only one of Format, Raw and Join is set.
-type tree struct {
-	Format string `json:"format,omitempty"`
-	Raw    string `json:"raw,omitempty"`
-	Join   *tree  `json:"join,omitempty"` // the separator of Args
-	Args   []tree `json:"args,omitempty"`
+type jsonText struct {
+	Format string     `json:"format,omitempty"`
+	Raw    string     `json:"raw,omitempty"`
+	Join   *jsonText  `json:"join,omitempty"` // the separator of Args
+	Args   []jsonText `json:"args,omitempty"`
 }
 
-func (t Text) tree() tree {
+func (t Text) toJSONText() jsonText {
 	form, head, parts := t.unpack()
 	switch form {
-	case verbatim:
-		return tree{Raw: head}
-	case joined:
-		return tree{Join: new(Text(head).tree()), Args: convert(parts, Text.tree)}
+	case formVerbatim:
+		return jsonText{Raw: head}
+	case formJoined:
+		return jsonText{Join: new(Text(head).toJSONText()), Args: mapSlice(parts, Text.toJSONText)}
 	}
 
-	return tree{Format: head, Args: convert(parts, Text.tree)}
+	return jsonText{Format: head, Args: mapSlice(parts, Text.toJSONText)}
 }
 
-func (t tree) text() Text {
+func (t jsonText) toText() Text {
 	switch {
 	case t.Join != nil:
-		return pack(joined, t.Join.text(), convert(t.Args, tree.text))
+		return pack(formJoined, t.Join.toText(), mapSlice(t.Args, jsonText.toText))
 	case len(t.Args) > 0:
-		return pack(formatted, Text(t.Format), convert(t.Args, tree.text))
+		return pack(formFormatted, Text(t.Format), mapSlice(t.Args, jsonText.toText))
 	}
 	return cmp.Or(Text(t.Format), Raw(t.Raw))
 }
 
-const member = `"texts":`
+const textsMember = `"texts":`
 
 // Marshal is like json.Marshal, but keeps texts translatable. Text fields are still written as English strings, for
 // readers that know nothing else. In addition, the object, or each object of an array, gets a member "texts" with the
@@ -81,10 +81,10 @@ func Marshal(value any) ([]byte, error) {
 // addTexts appends the member "texts" to object, which is the JSON of v. It returns object unchanged if v has no
 // translatable text.
 func addTexts(object []byte, v reflect.Value) []byte {
-	texts := map[string]tree{}
-	walk(v, "", false, func(pointer string, field reflect.Value) {
-		if t := Text(field.String()); t != "" && t[0] != verbatim {
-			texts[pointer] = t.tree()
+	texts := map[string]jsonText{}
+	walkTexts(v, "", false, func(pointer string, field reflect.Value) {
+		if t := Text(field.String()); t != "" && t[0] != formVerbatim {
+			texts[pointer] = t.toJSONText()
 		}
 	})
 
@@ -93,7 +93,7 @@ func addTexts(object []byte, v reflect.Value) []byte {
 	}
 
 	values, _ := json.Marshal(texts) // These values always marshal.
-	return slices.Concat(object[:len(object)-1], []byte(","+member), values, []byte("}"))
+	return slices.Concat(object[:len(object)-1], []byte(","+textsMember), values, []byte("}"))
 }
 
 // Unmarshal is the inverse of Marshal. A text without an entry in the member "texts" becomes Raw.
@@ -103,38 +103,38 @@ func Unmarshal(data []byte, value any) error {
 	}
 
 	v := reflect.ValueOf(value).Elem()
-	if !hasTexts(v.Type()) || !bytes.Contains(data, []byte(member)) {
+	if !hasTexts(v.Type()) || !bytes.Contains(data, []byte(textsMember)) {
 		return nil
 	}
 	if v.Kind() != reflect.Slice {
-		return setTexts(data, v)
+		return restoreTexts(data, v)
 	}
 
 	var items []json.RawMessage
 	err := json.Unmarshal(data, &items)
 	for i, item := range items {
-		err = cmp.Or(err, setTexts(item, v.Index(i)))
+		err = cmp.Or(err, restoreTexts(item, v.Index(i)))
 	}
 
 	return err
 }
 
 // restoreTexts sets the Text fields of v from the member "texts" of its JSON object.
-func setTexts(object []byte, v reflect.Value) error {
+func restoreTexts(object []byte, v reflect.Value) error {
 	if reflect.Indirect(v).Kind() != reflect.Struct {
 		return nil
 	}
 
 	var values struct {
-		Texts map[string]tree `json:"texts"`
+		Texts map[string]jsonText `json:"texts"`
 	}
 	if err := json.Unmarshal(object, &values); err != nil {
 		return err
 	}
 
-	walk(v, "", true, func(pointer string, field reflect.Value) {
+	walkTexts(v, "", true, func(pointer string, field reflect.Value) {
 		if t, found := values.Texts[pointer]; found {
-			field.SetString(string(t.text()))
+			field.SetString(string(t.toText()))
 		}
 	})
 
@@ -142,34 +142,34 @@ func setTexts(object []byte, v reflect.Value) error {
 }
 
 var (
-	textType  = reflect.TypeFor[Text]()
-	escapeKey = strings.NewReplacer("~", "~0", "/", "~1") // RFC 6901, section 3
+	textType       = reflect.TypeFor[Text]()
+	pointerEscaper = strings.NewReplacer("~", "~0", "/", "~1") // RFC 6901, section 3
 )
 
 // walkTexts calls visit for each Text that package json writes, except for texts inside interfaces. If modifies is set,
 // changes that visit makes to map values are stored back.
-func walk(v reflect.Value, pointer string, writes bool, visit func(pointer string, field reflect.Value)) {
+func walkTexts(v reflect.Value, pointer string, modifies bool, visit func(pointer string, field reflect.Value)) {
 	switch v.Kind() {
 	case reflect.String:
 		visit(pointer, v)
 	case reflect.Pointer:
-		walk(v.Elem(), pointer, writes, visit)
+		walkTexts(v.Elem(), pointer, modifies, visit)
 	case reflect.Slice, reflect.Array:
 		for i := range v.Len() {
-			walk(v.Index(i), pointer+"/"+strconv.Itoa(i), writes, visit)
+			walkTexts(v.Index(i), pointer+"/"+strconv.Itoa(i), modifies, visit)
 		}
 	case reflect.Map:
 		for _, key := range v.MapKeys() {
 			item := reflect.New(v.Type().Elem()).Elem()
 			item.Set(v.MapIndex(key))
-			walk(item, pointer+"/"+escapeKey.Replace(fmt.Sprint(key)), writes, visit)
-			if writes {
+			walkTexts(item, pointer+"/"+pointerEscaper.Replace(fmt.Sprint(key)), modifies, visit)
+			if modifies {
 				v.SetMapIndex(key, item)
 			}
 		}
 	case reflect.Struct:
 		for _, f := range textFields(v.Type()) {
-			walk(v.Field(f.index), pointer+f.step, writes, visit)
+			walkTexts(v.Field(f.index), pointer+f.pointerStep, modifies, visit)
 		}
 	}
 }
@@ -178,11 +178,11 @@ func walk(v reflect.Value, pointer string, writes bool, visit func(pointer strin
 type textField struct {
 	index int
 	// pointerStep is what the field adds to the JSON Pointer. It is "" for an embedded struct.
-	step string
+	pointerStep string
 }
 
 // These caches have a reflect.Type as key.
-var fieldsByType, textsByType sync.Map
+var fieldsByType, hasTextsByType sync.Map
 
 func textFields(t reflect.Type) []textField {
 	if known, found := fieldsByType.Load(t); found {
@@ -206,10 +206,10 @@ func textFields(t reflect.Type) []textField {
 
 // hasTexts reports whether a value of a type can contain a Text. It caches the result.
 func hasTexts(t reflect.Type) bool {
-	known, found := textsByType.Load(t)
+	known, found := hasTextsByType.Load(t)
 	if !found {
 		known = reachesText(t, map[reflect.Type]bool{})
-		textsByType.Store(t, known)
+		hasTextsByType.Store(t, known)
 	}
 	return known.(bool)
 }

@@ -12,12 +12,12 @@ type Translation func(format string, args []string) string
 
 // maxRenderedSize limits the size of a rendered text, because a format from a peer can repeat its arguments at each
 // level.
-const longest = 4 << 20
+const maxRenderedSize = 4 << 20
 
 // String returns the text in English.
 func (t Text) String() string {
 	if pseudoLocale != "" {
-		return t.Translate(nonsense)
+		return t.Translate(pseudoTranslate)
 	}
 	return t.Translate(func(format string, _ []string) string { return format })
 }
@@ -25,28 +25,28 @@ func (t Text) String() string {
 // Translate renders the text, with each format translated by translate.
 func (t Text) Translate(translate Translation) string {
 	form, head, parts := t.unpack()
-	if form == verbatim {
+	if form == formVerbatim {
 		return head
 	}
 
-	args := convert(parts, func(part Text) string { return part.Translate(translate) })
+	args := mapSlice(parts, func(part Text) string { return part.Translate(translate) })
 
-	if form == joined {
+	if form == formJoined {
 		return strings.Join(args, Text(head).Translate(translate))
 	}
 
 	format := withoutContext(translate(head, args))
 
-	if form != formatted {
+	if form != formFormatted {
 		return format
 	}
 
 	var out strings.Builder
 	out.Grow(len(t))
-	for p := range pieces(format) {
+	for p := range splitFormat(format) {
 		if p.arg < 0 || p.arg >= len(args) {
 			out.WriteString(p.text)
-		} else if out.Len() < longest {
+		} else if out.Len() < maxRenderedSize {
 			out.WriteString(args[p.arg])
 		}
 	}
@@ -70,7 +70,7 @@ var pseudoLocale string
 
 // pseudoTranslate replaces the letters and the signs of a format with Braille patterns, from which a test can restore
 // them.
-func nonsense(format string, args []string) string {
+func pseudoTranslate(format string, args []string) string {
 	hide := func(r rune) rune {
 		if r <= ' ' || r > '~' {
 			return r
@@ -83,7 +83,7 @@ func nonsense(format string, args []string) string {
 	}
 
 	var out strings.Builder
-	for p := range pieces(withoutContext(format)) {
+	for p := range splitFormat(withoutContext(format)) {
 		if p.arg < 0 {
 			out.WriteString(strings.Map(hide, p.text))
 		} else {
@@ -96,7 +96,7 @@ func nonsense(format string, args []string) string {
 
 // Arguments returns, for each verb of a format, the zero-based index of its argument.
 func Arguments(format string) (indexes []int) {
-	for p := range pieces(format) {
+	for p := range splitFormat(format) {
 		if p.arg >= 0 {
 			indexes = append(indexes, p.arg)
 		}
@@ -105,14 +105,14 @@ func Arguments(format string) (indexes []int) {
 }
 
 // formatPiece is a verb or a run of literal text in a format.
-type piece struct {
+type formatPiece struct {
 	text string // the literal text, or the verb without its index
 	arg  int    // the index of the argument; -1 for literal text
 }
 
 // splitFormat splits a format as package fmt documents it. It does not support a width that is given as an argument.
-func pieces(format string) iter.Seq[piece] {
-	return func(yield func(piece) bool) {
+func splitFormat(format string) iter.Seq[formatPiece] {
+	return func(yield func(formatPiece) bool) {
 		for rest, next := format, 0; rest != ""; {
 			p, size := firstPiece(rest, next)
 			if !yield(p) {
@@ -130,27 +130,27 @@ func pieces(format string) iter.Seq[piece] {
 
 // firstPiece returns the first piece of a format and its length in bytes. nextArg is the argument that a verb without
 // an index gets.
-func firstPiece(format string, next int) (p piece, size int) {
+func firstPiece(format string, nextArg int) (p formatPiece, size int) {
 	if literal, _, _ := strings.Cut(format, "%"); literal != "" {
-		return piece{literal, -1}, len(literal)
+		return formatPiece{literal, -1}, len(literal)
 	}
 
 	rest := strings.TrimLeft(format[1:], "+-# .0123456789")
 	flags := len(format) - len(rest)
 	switch {
 	case rest == "":
-		return piece{format, -1}, len(format)
+		return formatPiece{format, -1}, len(format)
 	case rest[0] == '%':
-		return piece{"%", -1}, flags + 1
+		return formatPiece{"%", -1}, flags + 1
 	case rest[0] != '[':
-		return piece{format[:flags+1], next}, flags + 1
+		return formatPiece{format[:flags+1], nextArg}, flags + 1
 	}
 
 	digits, verb, _ := strings.Cut(rest[1:], "]")
 	n, err := strconv.Atoi(digits)
 	if err != nil || n < 1 || verb == "" {
-		return piece{format, -1}, len(format)
+		return formatPiece{format, -1}, len(format)
 	}
 
-	return piece{format[:flags] + verb[:1], n - 1}, len(format) - len(verb) + 1
+	return formatPiece{format[:flags] + verb[:1], n - 1}, len(format) - len(verb) + 1
 }

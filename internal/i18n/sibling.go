@@ -3,7 +3,7 @@ package i18n
 // Split prepares a text for a released format that has a plain string field, and a newer Text field beside it. It
 // returns the values for both fields. The Text is "" if it adds nothing to the string.
 func Split(t Text) (english string, value Text) {
-	if t == "" || t[0] == verbatim {
+	if t == "" || t[0] == formVerbatim {
 		return t.String(), ""
 	}
 	return t.String(), t

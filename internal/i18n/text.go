@@ -24,9 +24,9 @@ type Worded interface{ Words() Text }
 // The first byte of a Text that is not a constant gives its form. These forms are stored; see Text.Pack. Each part is
 // encoded as "LENGTH:BYTES".
 const (
-	formatted = '\x01' // parts: the format, then its arguments
-	verbatim  = '\x02' // the bytes themselves
-	joined    = '\x03' // parts: the separator, then the items
+	formFormatted = '\x01' // parts: the format, then its arguments
+	formVerbatim  = '\x02' // the bytes themselves
+	formJoined    = '\x03' // parts: the separator, then the items
 )
 
 // Textf is like fmt.Sprintf. An argument of %s, %v or %w that is a Text, an error or Worded is translated together with
@@ -38,17 +38,17 @@ func Textf(format Text, args ...any) Text {
 	}
 
 	parts := make([]Text, len(args))
-	for p := range pieces(string(format)) {
+	for p := range splitFormat(string(format)) {
 		if p.arg >= 0 && p.arg < len(args) {
-			parts[p.arg] = argument(p.text, args[p.arg])
+			parts[p.arg] = argumentText(p.text, args[p.arg])
 		}
 	}
 
-	return pack(formatted, format, parts)
+	return pack(formFormatted, format, parts)
 }
 
 // argumentText converts an argument of Textf into a Text. It keeps the argument translatable where possible.
-func argument(verb string, value any) Text {
+func argumentText(verb string, value any) Text {
 	if verb != "%s" && verb != "%v" && verb != "%w" {
 		return Raw(fmt.Sprintf(verb, value))
 	}
@@ -80,7 +80,7 @@ func Raw(s string) Text {
 	if s == "" {
 		return ""
 	}
-	return Text(string(verbatim) + s)
+	return Text(string(formVerbatim) + s)
 }
 
 // Key converts a constant Text for a field that has to be a string, such as a field of a released type. The constant
@@ -96,12 +96,12 @@ func Key(constant Text) string {
 func FromKey(key string) Text { return Text(key) }
 
 // RawAll applies Raw to each string.
-func RawAll(list []string) []Text { return convert(list, Raw) }
+func RawAll(list []string) []Text { return mapSlice(list, Raw) }
 
 // Strings returns texts in English.
-func Strings(list []Text) []string { return convert(list, Text.String) }
+func Strings(list []Text) []string { return mapSlice(list, Text.String) }
 
-func convert[From, To any](list []From, one func(From) To) []To {
+func mapSlice[From, To any](list []From, one func(From) To) []To {
 	if list == nil {
 		return nil
 	}
@@ -130,17 +130,17 @@ func Join(separator Text, items ...Text) Text {
 		return kept[0]
 	}
 
-	return pack(joined, separator, kept)
+	return pack(formJoined, separator, kept)
 }
 
 // MapRaw applies replace to each part of the text that is never translated, for example to mask secrets or to limit its
 // length.
 func (t Text) MapRaw(replace func(string) string) Text {
 	switch form, head, parts := t.unpack(); form {
-	case verbatim:
+	case formVerbatim:
 		return Raw(replace(head))
-	case formatted, joined:
-		return pack(form, Text(head), convert(parts, func(part Text) Text { return part.MapRaw(replace) }))
+	case formFormatted, formJoined:
+		return pack(form, Text(head), mapSlice(parts, func(part Text) Text { return part.MapRaw(replace) }))
 	}
 	return t
 }
@@ -165,11 +165,11 @@ func pack(form byte, head Text, parts []Text) Text {
 // unpack decodes a Text into its form, its format or separator, and its parts. The form of a constant is 0. Damaged
 // bytes count as verbatim.
 func (t Text) unpack() (form byte, head string, parts []Text) {
-	if t == "" || t[0] < formatted || t[0] > joined {
+	if t == "" || t[0] < formFormatted || t[0] > formJoined {
 		return 0, string(t), nil
 	}
-	if t[0] == verbatim || len(t) == 1 {
-		return verbatim, string(t[1:]), nil
+	if t[0] == formVerbatim || len(t) == 1 {
+		return formVerbatim, string(t[1:]), nil
 	}
 
 	parts = make([]Text, 0, 4)
@@ -177,7 +177,7 @@ func (t Text) unpack() (form byte, head string, parts []Text) {
 		digits, after, _ := strings.Cut(rest, ":")
 		n, err := strconv.Atoi(digits)
 		if err != nil || n < 0 || n > len(after) {
-			return verbatim, string(t[1:]), nil
+			return formVerbatim, string(t[1:]), nil
 		}
 		parts = append(parts, Text(after[:n]))
 		rest = after[n:]
@@ -196,5 +196,5 @@ func Bilingual(english, french Text) Text {
 	if french == "" || french == english {
 		return english
 	}
-	return pack(formatted, BilingualFormat, []Text{english, french})
+	return pack(formFormatted, BilingualFormat, []Text{english, french})
 }

@@ -10,12 +10,12 @@ import (
 
 // lineCatalogueFiles matches the catalogues with the French versions of comment lines. The files that the program
 // writes or copies are in English in its sources.
-const lineFiles = "french/files/*.txt"
+const lineCatalogueFiles = "french/files/*.txt"
 
 var frenchLines = sync.OnceValues(func() (patterns, map[string]string) {
 	var formats []i18n.Text
 	translations := map[string]string{}
-	for english, french := range entriesOf(lineFiles) {
+	for english, french := range readCatalogue(lineCatalogueFiles) {
 		formats = append(formats, i18n.FromKey(english))
 		translations[english] = french
 	}
@@ -37,7 +37,7 @@ func Additions(lang diag.Language, before, text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		if !old[strings.TrimSpace(line)] {
-			line = frenchLine(line)
+			line = translateLine(line)
 		}
 		b.WriteString(line)
 	}
@@ -47,10 +47,10 @@ func Additions(lang diag.Language, before, text string) string {
 
 // LanguageOfFile returns the language that a user's file was translated into, by comparing it with its English
 // original.
-func LanguageOfFile(own, original string) diag.Language {
-	has := lineSet(own)
+func LanguageOfFile(userText, original string) diag.Language {
+	has := lineSet(userText)
 	for line := range lineSet(original) { // any order
-		if !has[line] && has[frenchLine(line)] {
+		if !has[line] && has[translateLine(line)] {
 			return diag.French
 		}
 	}
@@ -65,12 +65,12 @@ func lineSet(text string) map[string]bool {
 	return lines
 }
 
-// frenchLine translates a whole line, or the comment at its end.
-func frenchLine(line string) string {
+// translateLine translates a whole line, or the comment at its end.
+func translateLine(line string) string {
 	known, translations := frenchLines()
 	whole := strings.TrimSpace(line)
 	for _, english := range []string{whole, whole[strings.LastIndex(whole, " # ")+1:]} {
-		if text := known.find(english, i18n.Raw); text != "" {
+		if text := known.findText(english, i18n.Raw); text != "" {
 			french := text.Translate(func(format string, _ []string) string { return translations[format] })
 			return strings.Replace(line, english, french, 1)
 		}

@@ -30,7 +30,7 @@ func TestFilesKeepTheirLinesAndTheCommentsOfTheUser(t *testing.T) {
 }
 
 func TestTranslatedCommentsAreStillWritten(t *testing.T) {
-	checkEntries(t, entriesOf(lineFiles))
+	checkEntries(t, readCatalogue(lineCatalogueFiles))
 	known, _ := frenchLines()
 	checkWritten(t, known, sources(t, "samples", "course", "catalogue", "editor", "model", "cmd"))
 }

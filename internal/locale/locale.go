@@ -19,14 +19,14 @@ import (
 func In(lang diag.Language, text i18n.Text, args ...any) string {
 	text = i18n.Textf(text, args...)
 	if lang == diag.French {
-		return contract(text.Translate(toFrench))
+		return contractArticles(text.Translate(toFrench))
 	}
 	return text.String()
 }
 
 // contractArticles contracts "de le labo" and "à le labo", as French requires. They arise because "le labo" can take
 // the place of the name of an environment.
-func contract(french string) string {
+func contractArticles(french string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(french, " de le labo", " du labo"), " à le labo", " au labo")
 }
 
@@ -57,32 +57,32 @@ func toFrench(format string, args []string) string {
 	case key == i18n.BilingualFormat:
 		return "%[2]s"
 	case found:
-		return strings.Replace(format, key, agree(french, args), 1)
+		return strings.Replace(format, key, choosePlurals(french, args), 1)
 	case hasWords(key):
 		return format
 	}
 
-	return frenchSigns.Replace(format)
+	return frenchPunctuation.Replace(format)
 }
 
 var (
-	frenchSigns = strings.NewReplacer(": ", " : ", "; ", " ; ", ":\n", " :\n")
-	verb        = regexp.MustCompile(`%[-+#.0-9]*(\[\d+\])?[a-zA-Z]`)
-	forms       = regexp.MustCompile(`\{([^{|}]*)\|([^{|}]*)\}`)
+	frenchPunctuation  = strings.NewReplacer(": ", " : ", "; ", " ; ", ":\n", " :\n")
+	verbPattern        = regexp.MustCompile(`%[-+#.0-9]*(\[\d+\])?[a-zA-Z]`)
+	pluralFormsPattern = regexp.MustCompile(`\{([^{|}]*)\|([^{|}]*)\}`)
 )
 
 func hasWords(format string) bool {
 	if _, rest, hasContext := strings.Cut(format, "]]"); hasContext {
 		format = rest
 	}
-	return strings.ContainsFunc(verb.ReplaceAllString(format, ""), unicode.IsLetter)
+	return strings.ContainsFunc(verbPattern.ReplaceAllString(format, ""), unicode.IsLetter)
 }
 
 // choosePlurals resolves each {one|many} in a format, by the last number before it, or else by the first argument.
 // French uses the singular for 0 and 1.
-func agree(format string, args []string) string {
+func choosePlurals(format string, args []string) string {
 	for len(args) > 0 && strings.Contains(format, "|") {
-		at := forms.FindStringSubmatchIndex(format)
+		at := pluralFormsPattern.FindStringSubmatchIndex(format)
 		if at == nil {
 			break
 		}
@@ -116,12 +116,12 @@ var frenchTexts = sync.OnceValue(func() map[string]string {
 	return texts
 })
 
-func frenchEntries() iter.Seq2[string, string] { return entriesOf("french/*.txt") }
+func frenchEntries() iter.Seq2[string, string] { return readCatalogue("french/*.txt") }
 
 // readCatalogue yields the entries of the catalogue files that match a pattern. An entry is a line with the English
 // format, followed by a line with a tab and its translation. In both, ¶ stands for a line break. Other lines are
 // comments.
-func entriesOf(files string) iter.Seq2[string, string] {
+func readCatalogue(files string) iter.Seq2[string, string] {
 	return func(yield func(english, french string) bool) {
 		names, _ := fs.Glob(frenchFiles, files) // The files are embedded.
 		for _, name := range names {

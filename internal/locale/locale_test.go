@@ -21,7 +21,7 @@ var (
 // Each text is translated once, with its arguments, by the rules of French typography.
 func TestFrenchIsSound(t *testing.T) {
 	checkEntries(t, frenchEntries())
-	checkEntries(t, entriesOf(helpFiles))
+	checkEntries(t, readCatalogue(helpFiles))
 }
 
 func checkEntries(t *testing.T, entries iter.Seq2[string, string]) {
@@ -35,9 +35,9 @@ func checkEntries(t *testing.T, entries iter.Seq2[string, string]) {
 			t.Errorf("%q is translated twice", english)
 		case french == "":
 			t.Errorf("%q has no French", english)
-		case verb.MatchString(english) && !slices.Equal(arguments(english), arguments(french)):
+		case verbPattern.MatchString(english) && !slices.Equal(arguments(english), arguments(french)):
 			t.Errorf("%q and %q have other arguments", english, french)
-		case !verb.MatchString(english) && forms.MatchString(french):
+		case !verbPattern.MatchString(english) && pluralFormsPattern.MatchString(french):
 			t.Errorf("%q has no number to agree with", french)
 		case strings.HasSuffix(english, ".") != strings.HasSuffix(french, "."):
 			t.Errorf("%q and %q do not end alike", english, french)

@@ -77,18 +77,18 @@ var (
 )
 
 // maxNestingDepth limits how deeply Restore looks for texts inside other texts.
-const deepest = 4
+const maxNestingDepth = 4
 
 // Restore recovers a translatable text from a sentence that this program has stored in English. In English, the result
 // is always that same sentence.
-func Restore(english string) i18n.Text { return restore(allPatterns(), english, deepest) }
+func Restore(english string) i18n.Text { return restoreText(allPatterns(), english, maxNestingDepth) }
 
 // LogLine returns a line of the output of a recipe, translated if an agent has added it.
 func LogLine(lang diag.Language, line string) string {
 	if lang == diag.English {
 		return line
 	}
-	return In(lang, restore(logPatterns(), line, deepest))
+	return In(lang, restoreText(logPatterns(), line, maxNestingDepth))
 }
 
 // Finding returns a copy of a finding with its common system errors translated. The details of a finding only store
@@ -97,7 +97,7 @@ func Finding(lang diag.Language, p diag.Problem) diag.Problem {
 	p.Details = slices.Clone(p.Details)
 	for i, d := range p.Details {
 		if d.Kind == diag.KindException {
-			p.Details[i].Text = In(lang, systemError(d.Text))
+			p.Details[i].Text = In(lang, restoreSystemError(d.Text))
 		}
 	}
 	return p
@@ -111,7 +111,7 @@ func FindingLine(lang diag.Language, p diag.Problem) string {
 
 // restoreSystemError recovers a translatable text from the English of a common system error. Any other text becomes
 // Raw.
-func systemError(english string) i18n.Text {
+func restoreSystemError(english string) i18n.Text {
 	for _, reason := range i18n.Formats() {
 		if english == reason.String() {
 			return reason
@@ -128,14 +128,14 @@ func systemError(english string) i18n.Text {
 
 // restoreText recovers a text from a sentence that matches one of the patterns. It restores the arguments recursively,
 // up to depth levels.
-func restore(among patterns, english string, depth int) i18n.Text {
+func restoreText(candidates patterns, english string, depth int) i18n.Text {
 	if depth == 0 || !strings.Contains(english, " ") { // A single word may be a name.
 		return i18n.Raw(english)
 	}
 
-	inner := func(arg string) i18n.Text { return restore(allPatterns(), arg, depth-1) }
-	text := among.find(english, inner)
-	if at := strings.LastIndex(english, ": "); text == "" && at > 0 && depth < deepest {
+	inner := func(arg string) i18n.Text { return restoreText(allPatterns(), arg, depth-1) }
+	text := candidates.findText(english, inner)
+	if at := strings.LastIndex(english, ": "); text == "" && at > 0 && depth < maxNestingDepth {
 		text = i18n.Textf("%s: %s", inner(english[:at]), inner(english[at+2:]))
 	}
 

@@ -12,32 +12,36 @@ import (
 type pattern struct {
 	format          i18n.Text
 	literals, verbs []string
-	size            int // the total length of all literals
+	literalSize     int // the total length of all literals
 }
 
 // patterns is a list that is sorted with the most specific pattern first.
 type patterns []pattern
 
 // minLiteralSize is the length of literal text below which a format with arguments would match by chance.
-const shortest = 10
+const minLiteralSize = 10
 
 func newPatterns(formats []i18n.Text) (list patterns) {
 	for _, format := range formats {
 		english := format.Pack()
-		p := pattern{format: format, literals: verb.Split(english, -1), verbs: verb.FindAllString(english, -1)}
-		p.size = len(strings.Join(p.literals, ""))
-		if (p.size >= shortest || p.verbs == nil) && !strings.Contains(english, "%[") {
+		p := pattern{
+			format:   format,
+			literals: verbPattern.Split(english, -1),
+			verbs:    verbPattern.FindAllString(english, -1),
+		}
+		p.literalSize = len(strings.Join(p.literals, ""))
+		if (p.literalSize >= minLiteralSize || p.verbs == nil) && !strings.Contains(english, "%[") {
 			list = append(list, p)
 		}
 	}
 
-	slices.SortStableFunc(list, func(a, b pattern) int { return b.size - a.size })
+	slices.SortStableFunc(list, func(a, b pattern) int { return b.literalSize - a.literalSize })
 	return list
 }
 
 // findText returns the first format that produces a sentence, together with its arguments. It returns "" if there is
 // none. convert turns each string argument into a Text.
-func (list patterns) find(sentence string, convert func(arg string) i18n.Text) i18n.Text {
+func (list patterns) findText(sentence string, convert func(arg string) i18n.Text) i18n.Text {
 	for _, p := range list {
 		found, matches := p.match(sentence)
 		if !matches {
@@ -46,7 +50,7 @@ func (list patterns) find(sentence string, convert func(arg string) i18n.Text) i
 
 		args := make([]any, len(found))
 		for i, arg := range found {
-			args[i] = finished(arg)
+			args[i] = preformatted(arg)
 			if strings.ContainsAny(p.verbs[i], "svw") {
 				args[i] = convert(arg)
 			}
@@ -81,6 +85,6 @@ func (p pattern) match(sentence string) (args []string, matches bool) {
 }
 
 // preformatted is an argument that is already formatted, and prints unchanged with any verb.
-type finished string
+type preformatted string
 
-func (f finished) Format(s fmt.State, _ rune) { fmt.Fprint(s, string(f)) }
+func (f preformatted) Format(s fmt.State, _ rune) { fmt.Fprint(s, string(f)) }

@@ -34,7 +34,7 @@ const ResendDelay = time.Second
 
 // blocksAll reports whether all traffic is blocked. A loss of 1 counts, because a piece that is always lost never
 // arrives.
-func (t Trouble) blocked() bool { return t.Silent || t.Loss >= 1 }
+func (t Trouble) blocksAll() bool { return t.Silent || t.Loss >= 1 }
 
 // Dial opens a connection to the server.
 type Dial func(ctx context.Context) (net.Conn, error)
@@ -54,25 +54,25 @@ type Link struct {
 	stop     context.CancelFunc
 	work     sync.WaitGroup
 
-	now atomic.Pointer[state] // replaced under mu
+	current atomic.Pointer[faultState] // replaced under mu
 
-	mu    sync.Mutex
-	ends  map[net.Conn]struct{} // both connections of each client
-	ended bool
+	mu     sync.Mutex
+	conns  map[net.Conn]struct{} // both connections of each client
+	closed bool
 }
 
 // faultState contains the faults that are in effect for one period of time.
-type state struct {
+type faultState struct {
 	Trouble
-	over chan struct{} // closed when the faults change
+	changed chan struct{} // closed when the faults change
 }
 
 // New creates a link without faults, and starts to accept clients on l. The link takes over the listener.
 func New(l net.Listener, dial Dial) *Link {
 	ctx, stop := context.WithCancel(context.Background())
-	k := &Link{listener: l, dial: dial, ctx: ctx, stop: stop, ends: map[net.Conn]struct{}{}}
-	k.now.Store(&state{over: make(chan struct{})})
-	k.work.Go(k.accept)
+	k := &Link{listener: l, dial: dial, ctx: ctx, stop: stop, conns: map[net.Conn]struct{}{}}
+	k.current.Store(&faultState{changed: make(chan struct{})})
+	k.work.Go(k.acceptLoop)
 	return k
 }
 
@@ -80,7 +80,7 @@ func New(l net.Listener, dial Dial) *Link {
 func (k *Link) Addr() string { return k.listener.Addr().String() }
 
 // Trouble returns the current faults.
-func (k *Link) Trouble() Trouble { return k.now.Load().Trouble }
+func (k *Link) Trouble() Trouble { return k.current.Load().Trouble }
 
 // Set replaces the faults immediately. Data that is already delayed keeps its delivery time, unless t is the zero
 // value, in which case it is delivered immediately.
@@ -88,29 +88,29 @@ func (k *Link) Set(t Trouble) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
-	k.replace(t)
+	k.replaceFaults(t)
 
-	for c := range k.ends { // Interrupt reads, so that the new faults apply.
+	for c := range k.conns { // Interrupt reads, so that the new faults apply.
 		// An error means that the connection is closed.
-		_ = c.SetReadDeadline(past)
+		_ = c.SetReadDeadline(pastDeadline)
 	}
 }
 
 // replaceFaults sets new faults, and wakes the goroutines that wait for a change. The caller must hold mu.
-func (k *Link) replace(t Trouble) {
-	before := k.now.Swap(&state{Trouble: t, over: make(chan struct{})})
-	close(before.over)
+func (k *Link) replaceFaults(t Trouble) {
+	before := k.current.Swap(&faultState{Trouble: t, changed: make(chan struct{})})
+	close(before.changed)
 }
 
 // pastDeadline is a read deadline that interrupts a read.
-var past = time.Unix(1, 0)
+var pastDeadline = time.Unix(1, 0)
 
 // Reset breaks the existing connections with a TCP reset. Clients can reconnect immediately.
 func (k *Link) Reset() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
-	for c := range k.ends {
+	for c := range k.conns {
 		if tcp, ok := c.(*net.TCPConn); ok {
 			// The peer gets a reset instead of a normal close.
 			_ = tcp.SetLinger(0)
@@ -118,7 +118,7 @@ func (k *Link) Reset() {
 	}
 
 	// This is a second loop, because closing one connection makes its pump close the other one.
-	for c := range k.ends {
+	for c := range k.conns {
 		_ = c.Close() // an error changes nothing
 	}
 }
@@ -129,11 +129,11 @@ func (k *Link) Close() error {
 	err := k.listener.Close()
 
 	k.mu.Lock()
-	k.ended = true
+	k.closed = true
 	// Waiting goroutines continue, and see that the link is closed.
-	k.replace(Trouble{})
+	k.replaceFaults(Trouble{})
 
-	for c := range k.ends {
+	for c := range k.conns {
 		_ = c.Close() // an error changes nothing
 	}
 	k.mu.Unlock()
@@ -148,7 +148,7 @@ func (k *Link) Close() error {
 }
 
 // acceptLoop accepts clients until the link is closed.
-func (k *Link) accept() {
+func (k *Link) acceptLoop() {
 	for {
 		client, err := k.listener.Accept()
 		switch {
@@ -166,29 +166,29 @@ func (k *Link) accept() {
 
 // serve forwards one client connection until both directions are closed.
 func (k *Link) serve(client net.Conn) {
-	if !k.keep(client) {
+	if !k.trackConn(client) {
 		return
 	}
 
-	defer k.drop(client)
+	defer k.closeConn(client)
 
-	server, err := k.reach()
-	if err != nil || !k.keep(server) {
+	server, err := k.dialServer()
+	if err != nil || !k.trackConn(server) {
 		// The client sees its connection close, as it would without a link.
 		return
 	}
-	defer k.drop(server)
+	defer k.closeConn(server)
 
 	var other sync.WaitGroup
-	other.Go(func() { k.pump(server, client) })
-	k.pump(client, server)
+	other.Go(func() { k.runPump(server, client) })
+	k.runPump(client, server)
 	other.Wait()
 }
 
 // dialServer connects to the server. It first waits while all traffic is blocked.
-func (k *Link) reach() (net.Conn, error) {
-	for s := k.now.Load(); s.blocked(); s = k.now.Load() {
-		<-s.over
+func (k *Link) dialServer() (net.Conn, error) {
+	for s := k.current.Load(); s.blocksAll(); s = k.current.Load() {
+		<-s.changed
 	}
 
 	server, err := k.dial(k.ctx)
@@ -201,23 +201,23 @@ func (k *Link) reach() (net.Conn, error) {
 
 // trackConn registers a connection for Set, Reset and Close. If the link is closed, it closes the connection and
 // returns false.
-func (k *Link) keep(c net.Conn) bool {
+func (k *Link) trackConn(c net.Conn) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
-	if k.ended {
+	if k.closed {
 		_ = c.Close()
 		return false
 	}
 
-	k.ends[c] = struct{}{}
+	k.conns[c] = struct{}{}
 	return true
 }
 
 // closeConn unregisters and closes a connection.
-func (k *Link) drop(c net.Conn) {
+func (k *Link) closeConn(c net.Conn) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	delete(k.ends, c)
+	delete(k.conns, c)
 	_ = c.Close() // Both directions are done.
 }

@@ -11,40 +11,41 @@ import (
 )
 
 const (
-	piece           = 16 << 10 // maximum size of one read
+	maxPieceSize    = 16 << 10 // maximum size of one read
 	maxDelayedBytes = 4 << 20  // maximum number of delayed bytes in one direction; then the sender must wait
-	slices          = 20       // minimum number of pieces per second with a limited rate, so that data arrives evenly
+	// minimum number of pieces per second with a limited rate, so that data arrives evenly
+	minPiecesPerSecond = 20
 )
 
 // pump forwards one direction of a connection. Delayed data waits in a queue, which is empty when there are no
 // faults.
 type pump struct {
-	link     *Link
-	from, to net.Conn
-	buffer   []byte
-	queue    []parcel
-	size     int
+	link        *Link
+	from, to    net.Conn
+	buffer      []byte
+	queue       []delayedPiece
+	queuedBytes int
 	// nextSendAt is the time from which the rate limit allows the next piece.
-	free time.Time
+	nextSendAt time.Time
 	// noDeadlineFor is the state for which the read deadline has already been cleared.
-	patient *state
+	noDeadlineFor *faultState
 	// lastState is the state at the previous call of step.
-	seen  *state
-	ended bool
+	lastState   *faultState
+	sourceEnded bool
 }
 
 // delayedPiece is a piece of data that waits in the queue.
-type parcel struct {
+type delayedPiece struct {
 	data []byte
 	due  time.Time
 }
 
 // runPump forwards data in one direction until the source has no more data or one side fails.
-func (k *Link) pump(from, to net.Conn) {
-	p := &pump{link: k, from: from, to: to, buffer: make([]byte, piece)}
+func (k *Link) runPump(from, to net.Conn) {
+	p := &pump{link: k, from: from, to: to, buffer: make([]byte, maxPieceSize)}
 	var err error
-	for err == nil && (!p.ended || len(p.queue) > 0) {
-		err = p.next(k.now.Load())
+	for err == nil && (!p.sourceEnded || len(p.queue) > 0) {
+		err = p.step(k.current.Load())
 	}
 
 	if half, ok := to.(interface{ CloseWrite() error }); ok && err == nil && half.CloseWrite() == nil {
@@ -58,74 +59,74 @@ func (k *Link) pump(from, to net.Conn) {
 
 // step performs one action: it delivers a piece that is due, or reads, or waits. It waits at most until the faults
 // change.
-func (p *pump) next(s *state) error {
-	if s != p.seen && s.Trouble == (Trouble{}) {
-		p.release()
+func (p *pump) step(s *faultState) error {
+	if s != p.lastState && s.Trouble == (Trouble{}) {
+		p.releaseQueue()
 	}
 
-	p.seen = s
+	p.lastState = s
 
 	switch {
-	case s.blocked():
-		<-s.over
+	case s.blocksAll():
+		<-s.changed
 	case len(p.queue) > 0 && !time.Now().Before(p.queue[0].due):
-		return p.deliver()
-	case p.ended || p.size >= maxDelayedBytes:
+		return p.deliverFirst()
+	case p.sourceEnded || p.queuedBytes >= maxDelayedBytes:
 		wait := time.NewTimer(time.Until(p.queue[0].due))
 		defer wait.Stop()
 		select {
 		case <-wait.C:
-		case <-s.over:
+		case <-s.changed:
 		}
-	case p.ready(s):
-		return p.read(s)
+	case p.prepareRead(s):
+		return p.readPiece(s)
 	}
 
 	return nil
 }
 
 // releaseQueue makes all delayed data due immediately, because there are no more faults.
-func (p *pump) release() {
-	p.free = time.Time{}
+func (p *pump) releaseQueue() {
+	p.nextSendAt = time.Time{}
 	for i := range p.queue {
 		p.queue[i].due = time.Time{}
 	}
 }
 
 // deliverFirst removes the first piece from the queue and writes it to the destination.
-func (p *pump) deliver() error {
+func (p *pump) deliverFirst() error {
 	first := p.queue[0]
 
-	p.queue[0] = parcel{}
+	p.queue[0] = delayedPiece{}
 	p.queue = p.queue[1:]
 	if len(p.queue) == 0 {
 		p.queue = nil // free the memory of a long delay
 	}
 
-	p.size -= len(first.data)
+	p.queuedBytes -= len(first.data)
 	_, err := p.to.Write(first.data)
 	return err
 }
 
 // prepareRead sets the read deadline to the due time of the next delayed piece. It returns false if the faults have
 // changed. A later change interrupts the read.
-func (p *pump) ready(s *state) bool {
-	if p.patient == s && len(p.queue) == 0 {
+func (p *pump) prepareRead(s *faultState) bool {
+	if p.noDeadlineFor == s && len(p.queue) == 0 {
 		return true
 	}
 
 	p.link.mu.Lock()
 	defer p.link.mu.Unlock()
 
-	if p.link.now.Load() != s {
+	if p.link.current.Load() != s {
 		return false
 	}
 
 	until := time.Time{}
-	p.patient = s
+	p.noDeadlineFor = s
 	if len(p.queue) > 0 {
 		until = p.queue[0].due
-		p.patient = nil
+		p.noDeadlineFor = nil
 	}
 
 	// If the connection is closed, the read returns the error.
@@ -134,26 +135,26 @@ func (p *pump) ready(s *state) bool {
 }
 
 // readPiece reads a piece, and forwards or delays it.
-func (p *pump) read(s *state) error {
+func (p *pump) readPiece(s *faultState) error {
 	into := p.buffer
 	if s.Rate > 0 {
-		into = into[:min(len(into), max(1, s.Rate/slices))]
+		into = into[:min(len(into), max(1, s.Rate/minPiecesPerSecond))]
 	}
 
 	n, err := p.from.Read(into)
 	if n > 0 {
-		if now := p.link.now.Load(); now.Trouble == (Trouble{}) && len(p.queue) == 0 {
+		if now := p.link.current.Load(); now.Trouble == (Trouble{}) && len(p.queue) == 0 {
 			if _, err := p.to.Write(into[:n]); err != nil {
 				return err
 			}
 		} else {
-			p.hold(into[:n], now.Trouble)
+			p.enqueue(into[:n], now.Trouble)
 		}
 	}
 
 	switch {
 	case errors.Is(err, io.EOF):
-		p.ended = true
+		p.sourceEnded = true
 		return nil
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return nil
@@ -163,14 +164,14 @@ func (p *pump) read(s *state) error {
 }
 
 // enqueue adds a piece to the queue. Its due time follows from the rate, delay, jitter and loss in t.
-func (p *pump) hold(data []byte, t Trouble) {
+func (p *pump) enqueue(data []byte, t Trouble) {
 	due := time.Now()
 	if t.Rate > 0 {
-		if p.free.Before(due) {
-			p.free = due
+		if p.nextSendAt.Before(due) {
+			p.nextSendAt = due
 		}
-		p.free = p.free.Add(time.Duration(len(data)) * time.Second / time.Duration(t.Rate))
-		due = p.free
+		p.nextSendAt = p.nextSendAt.Add(time.Duration(len(data)) * time.Second / time.Duration(t.Rate))
+		due = p.nextSendAt
 	}
 
 	due = due.Add(t.Delay)
@@ -178,7 +179,7 @@ func (p *pump) hold(data []byte, t Trouble) {
 		due = due.Add(rand.N(t.Jitter))
 	}
 
-	for !t.blocked() && rand.Float64() < t.Loss {
+	for !t.blocksAll() && rand.Float64() < t.Loss {
 		due = due.Add(ResendDelay)
 	}
 
@@ -186,6 +187,6 @@ func (p *pump) hold(data []byte, t Trouble) {
 		due = p.queue[n-1].due
 	}
 
-	p.queue = append(p.queue, parcel{bytes.Clone(data), due})
-	p.size += len(data)
+	p.queue = append(p.queue, delayedPiece{bytes.Clone(data), due})
+	p.queuedBytes += len(data)
 }

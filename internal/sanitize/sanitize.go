@@ -15,19 +15,19 @@ import (
 // Colored removes control characters and escape sequences, except for colours. A line that sets a colour also resets
 // it at its end. After a carriage return, later text replaces earlier text as on a terminal, so a progress bar shows
 // its last state.
-func Colored(text string) string { return lines(text, true) }
+func Colored(text string) string { return sanitizeLines(text, true) }
 
 // Plain is like Colored, but also removes colours.
-func Plain(text string) string { return lines(text, false) }
+func Plain(text string) string { return sanitizeLines(text, false) }
 
-func lines(text string, colors bool) string {
-	if !strings.ContainsFunc(text, harmful) {
+func sanitizeLines(text string, keepColors bool) string {
+	if !strings.ContainsFunc(text, needsSanitizing) {
 		return text
 	}
 
 	all := strings.Split(strings.ToValidUTF8(text, "\uFFFD"), "\n")
 	for i := range all {
-		all[i] = line(all[i], colors)
+		all[i] = sanitizeLine(all[i], keepColors)
 	}
 
 	return strings.Join(all, "\n")
@@ -35,21 +35,21 @@ func lines(text string, colors bool) string {
 
 // needsSanitizing reports whether a character is invalid, or a control character other than newline and tab. U+0080 to
 // U+009F are control characters too, because some terminals read U+009B as the start of a sequence.
-func harmful(r rune) bool {
+func needsSanitizing(r rune) bool {
 	return r == unicode.ReplacementChar || (unicode.IsControl(r) && r != '\n' && r != '\t')
 }
 
 // screenLine emulates one line of a terminal. It understands the sequences that progress bars and spinners use.
-type screen struct {
+type screenLine struct {
 	text    []string // visible parts and colours, in order
 	visible []int    // indexes of the visible parts in text
 	// atLineStart is set if the cursor is at the start, so that the next visible part replaces the line.
-	returned bool
-	colored  bool // a colour is set
+	atLineStart bool
+	colored     bool // a colour is set
 }
 
-func line(text string, colors bool) string {
-	var s screen
+func sanitizeLine(text string, keepColors bool) string {
+	var s screenLine
 	parser := ansi.NewParser()
 	state := byte(0)
 	for text != "" {
@@ -59,12 +59,12 @@ func line(text string, colors bool) string {
 
 		switch first := []rune(part)[0]; {
 		case first == '\x1b':
-			s.sequence(part, ansi.Cmd(parser.Command()), parser, colors)
+			s.applySequence(part, ansi.Cmd(parser.Command()), parser, keepColors)
 		case first == '\r':
-			s.returned = true
+			s.atLineStart = true
 		case first == '\b':
-			s.back()
-		case !harmful(first) || first == unicode.ReplacementChar:
+			s.backspace()
+		case !needsSanitizing(first) || first == unicode.ReplacementChar:
 			s.write(part)
 		}
 	}
@@ -78,7 +78,7 @@ func line(text string, colors bool) string {
 
 // applySequence handles an escape sequence. It keeps colours if keepColors is set, interprets the two sequences that
 // progress bars use instead of a carriage return, and drops all others.
-func (s *screen) sequence(part string, c ansi.Cmd, parser *ansi.Parser, colors bool) {
+func (s *screenLine) applySequence(part string, c ansi.Cmd, parser *ansi.Parser, keepColors bool) {
 	if !strings.HasPrefix(part, "\x1b[") || c.Prefix() != 0 || c.Intermediate() != 0 {
 		return
 	}
@@ -86,12 +86,12 @@ func (s *screen) sequence(part string, c ansi.Cmd, parser *ansi.Parser, colors b
 	first, _ := parser.Param(0, 0)
 	switch c.Final() {
 	case 'm':
-		if colors {
+		if keepColors {
 			s.text = append(s.text, part)
 			s.colored = part != "\x1b[m" && part != "\x1b[0m"
 		}
 	case 'G': // move the cursor to a column
-		s.returned = s.returned || first <= 1
+		s.atLineStart = s.atLineStart || first <= 1
 	case 'K': // erase in line; 2 erases all of it
 		if first == 2 {
 			s.erase()
@@ -99,17 +99,17 @@ func (s *screen) sequence(part string, c ansi.Cmd, parser *ansi.Parser, colors b
 	}
 }
 
-func (s *screen) write(part string) {
-	if s.returned {
+func (s *screenLine) write(part string) {
+	if s.atLineStart {
 		s.erase()
-		s.returned = false
+		s.atLineStart = false
 	}
 	s.visible = append(s.visible, len(s.text))
 	s.text = append(s.text, part)
 }
 
 // erase removes the visible parts and keeps the colours.
-func (s *screen) erase() {
+func (s *screenLine) erase() {
 	if len(s.visible) == 0 {
 		return
 	}
@@ -126,7 +126,7 @@ func (s *screen) erase() {
 }
 
 // backspace removes the last visible part.
-func (s *screen) back() {
+func (s *screenLine) backspace() {
 	if last := len(s.visible) - 1; last >= 0 {
 		s.text[s.visible[last]] = ""
 		s.visible = s.visible[:last]

@@ -7,16 +7,16 @@ import (
 )
 
 // falsePositivePattern matches harmless words that would otherwise match secretNamePattern.
-var plainWord = regexp.MustCompile(`(?i)bypass|compass|oldpwd|proxy_pass|key_(prefix|path|size|length|name|header)`)
+var falsePositivePattern = regexp.MustCompile(`(?i)bypass|compass|oldpwd|proxy_pass|key_(prefix|path|size|length|name|header)`)
 
-var secretName = regexp.MustCompile(
+var secretNamePattern = regexp.MustCompile(
 	`(?i)pass(word|wd|phrase)|secret|token|credential|(^|_)(pw|salt)($|_)|(pass|pwd)\d*($|_)|key(\d*$|_base)|` +
 		`(api|access|private|signing|encryption|license|master)_?key`)
 
 var (
-	privateName = regexp.MustCompile(`(?i)private|webhook|(^|_)(dsn|auth|keys)$|_key_`)
-	longWord    = regexp.MustCompile(`[A-Za-z0-9+]{20,}`)
-	inlineKey   = regexp.MustCompile(`(?i)private.key|(password|pwd|secret|token|api.?key)"?\s*[=:]|` +
+	privateNamePattern = regexp.MustCompile(`(?i)private|webhook|(^|_)(dsn|auth|keys)$|_key_`)
+	longWordPattern    = regexp.MustCompile(`[A-Za-z0-9+]{20,}`)
+	inlineKeyPattern   = regexp.MustCompile(`(?i)private.key|(password|pwd|secret|token|api.?key)"?\s*[=:]|` +
 		`[?&;]([\w-]*(key|signature)|sig|auth|pass)=`)
 )
 
@@ -31,14 +31,15 @@ func IsLikely(name, value string) bool {
 		return true
 	}
 
-	isPrivate := privateName.MatchString(plainWord.ReplaceAllString(name, "")) && !strings.HasSuffix(name, "_FILE")
-	return IsName(name) || isPrivate || inlineKey.MatchString(value) ||
-		strings.ContainsAny(strings.Join(longWord.FindAllString(value, -1), ""), "0123456789")
+	isPrivate := privateNamePattern.MatchString(falsePositivePattern.ReplaceAllString(name, "")) &&
+		!strings.HasSuffix(name, "_FILE")
+	return IsName(name) || isPrivate || inlineKeyPattern.MatchString(value) ||
+		strings.ContainsAny(strings.Join(longWordPattern.FindAllString(value, -1), ""), "0123456789")
 }
 
 // IsName reports whether the name of a variable suggests that it contains a secret.
 func IsName(name string) bool {
 	upper := strings.ToUpper(name)
-	return secretName.MatchString(plainWord.ReplaceAllString(name, "")) &&
+	return secretNamePattern.MatchString(falsePositivePattern.ReplaceAllString(name, "")) &&
 		upper != "PWD" && !strings.HasSuffix(upper, "_FILE")
 }

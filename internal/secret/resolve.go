@@ -15,17 +15,17 @@ import (
 	"github.com/roboconf/workbench/internal/sys/daemon"
 )
 
-var reference = regexp.MustCompile(`\$\{(secret|env|file|exec|sealed):([^}]*)\}`)
+var referencePattern = regexp.MustCompile(`\$\{(secret|env|file|exec|sealed):([^}]*)\}`)
 
 // Resolve replaces the references in a text with their values (TG-160). The references are ${secret:NAME}, whose value
 // comes from getSecret, ${env:NAME}, ${file:PATH}, ${exec:COMMAND}, and the results of Store.Seal. Call it as late as
 // possible, and never print or store the result (TG-161). found contains the secret values, so that the caller can mask
 // them in other output. getSecret may be nil if there is no store of secrets.
-func Resolve(text string, value func(name string) (string, error)) (out string, found []string, err error) {
+func Resolve(text string, getSecret func(name string) (string, error)) (out string, found []string, err error) {
 	var problem error
-	out = reference.ReplaceAllStringFunc(text, func(tag string) string {
-		parts := reference.FindStringSubmatch(tag)
-		known, err := lookUp(parts[1], parts[2], value)
+	out = referencePattern.ReplaceAllStringFunc(text, func(tag string) string {
+		parts := referencePattern.FindStringSubmatch(tag)
+		known, err := resolveReference(parts[1], parts[2], getSecret)
 		problem = errors.Join(problem, err)
 		if known != "" {
 			found = append(found, known)
@@ -70,7 +70,7 @@ func HostReferences(text string) []Reference {
 // References returns the references in a text, in order. It does not resolve them.
 func References(text string) []Reference {
 	var list []Reference
-	for _, parts := range reference.FindAllStringSubmatch(text, -1) {
+	for _, parts := range referencePattern.FindAllStringSubmatch(text, -1) {
 		if parts[1] == Sealed {
 			parts[2], _, _ = strings.Cut(parts[2], ":")
 		}
@@ -80,7 +80,7 @@ func References(text string) []Reference {
 	return list
 }
 
-func lookUp(kind, name string, value func(string) (string, error)) (string, error) {
+func resolveReference(kind, name string, getSecret func(string) (string, error)) (string, error) {
 	switch kind {
 	case Variable:
 		if known, set := os.LookupEnv(name); set {
@@ -88,23 +88,23 @@ func lookUp(kind, name string, value func(string) (string, error)) (string, erro
 		}
 		return "", i18n.Errorf("the variable %s is not set; set it before the manager starts", name)
 	case File:
-		return read(daemon.Path(name))
+		return readSecretFile(daemon.Path(name))
 	case Command:
-		return output(name)
+		return runSecretCommand(name)
 	case Sealed:
-		return unseal(name, value)
+		return unseal(name, getSecret)
 	}
 
-	if value == nil {
+	if getSecret == nil {
 		return "", i18n.Errorf("secrets such as %q are not available here; use ${env:NAME} or ${file:PATH}", name)
 	}
 
-	return value(name)
+	return getSecret(name)
 }
 
 // readSecretFile returns the content of a file without trailing line breaks. It refuses a file that other users can
 // access.
-func read(name string) (string, error) {
+func readSecretFile(name string) (string, error) {
 	info, err := os.Stat(name)
 	if err != nil {
 		return "", i18n.Errorf("read the secret: %w", err)
@@ -127,7 +127,7 @@ const commandTimeout = 30 * time.Second
 
 // runSecretCommand returns the output of a shell command, such as a password manager. Its errors leave out the standard
 // error of the command, because that could contain the secret.
-func output(command string) (string, error) {
+func runSecretCommand(command string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()
 

@@ -32,7 +32,7 @@ const revisionsFolder = ".revisions-1"
 
 // Has reports whether a secret exists.
 func (s Store) Has(name string) bool {
-	if s.Dir == "" || check(name) != nil {
+	if s.Dir == "" || checkName(name) != nil {
 		return false
 	}
 	_, err := os.Stat(filepath.Join(s.Dir, name))
@@ -49,7 +49,7 @@ func (s Scope) Value(name string) (string, error) {
 
 // Set stores a secret in Own. It increments the revision if that replaces a different value.
 func (s Scope) Set(name, value string) error {
-	if err := check(name); err != nil {
+	if err := checkName(name); err != nil {
 		return err
 	}
 
@@ -62,7 +62,7 @@ func (s Scope) Set(name, value string) error {
 		all[name]++
 	}
 
-	if err := s.Own.writeCount(name, all[name]); err != nil {
+	if err := s.Own.writeRevisionCount(name, all[name]); err != nil {
 		return err
 	}
 
@@ -71,9 +71,9 @@ func (s Scope) Set(name, value string) error {
 
 // Remove deletes a secret from Own, and increments its revision. The error is ErrNone if the secret does not exist.
 func (s Scope) Remove(name string) error {
-	counts, err := s.Own.counts()
+	counts, err := s.Own.readRevisionCounts()
 	if err == nil && s.Own.Has(name) {
-		err = s.Own.writeCount(name, counts[name]+1)
+		err = s.Own.writeRevisionCount(name, counts[name]+1)
 	}
 
 	if err != nil {
@@ -85,8 +85,8 @@ func (s Scope) Remove(name string) error {
 
 // Revisions returns the revisions that are not 0, by name.
 func (s Scope) Revisions() (map[string]int, error) {
-	all, err := s.Own.counts()
-	fallbacks, failed := s.Fallback.counts()
+	all, err := s.Own.readRevisionCounts()
+	fallbacks, failed := s.Fallback.readRevisionCounts()
 	for name, n := range fallbacks {
 		if !s.Own.Has(name) {
 			all[name] += n
@@ -99,8 +99,8 @@ func (s Scope) Revisions() (map[string]int, error) {
 
 // SetRevision gives a name the revision that it had on another host.
 func (s Scope) SetRevision(name string, revision int) error {
-	fallbacks, err := s.Fallback.counts()
-	if err = errors.Join(err, check(name)); err != nil {
+	fallbacks, err := s.Fallback.readRevisionCounts()
+	if err = errors.Join(err, checkName(name)); err != nil {
 		return err
 	}
 
@@ -108,11 +108,11 @@ func (s Scope) SetRevision(name string, revision int) error {
 		revision -= fallbacks[name]
 	}
 
-	return s.Own.writeCount(name, revision)
+	return s.Own.writeRevisionCount(name, revision)
 }
 
 // readRevisionCounts returns the numbers in revisionsFolder, by name. The map is never nil.
-func (s Store) counts() (map[string]int, error) {
+func (s Store) readRevisionCounts() (map[string]int, error) {
 	counts := map[string]int{}
 	dir := filepath.Join(s.Dir, revisionsFolder)
 
@@ -136,7 +136,7 @@ func (s Store) counts() (map[string]int, error) {
 }
 
 // writeRevisionCount stores the number for a name in revisionsFolder. It creates no file for 0.
-func (s Store) writeCount(name string, n int) error {
+func (s Store) writeRevisionCount(name string, n int) error {
 	dir := filepath.Join(s.Dir, revisionsFolder)
 	if n == 0 && !(Store{Dir: dir}).Has(name) {
 		return nil

@@ -51,16 +51,16 @@ func Own(env func(string) string) (Store, error) {
 
 // The first line of a file says which format the rest has.
 const (
-	family  = "roboconf secret "
-	version = "1"
-	header  = family + version + "\n"
+	headerPrefix  = "roboconf secret "
+	formatVersion = "1"
+	fileHeader    = headerPrefix + formatVersion + "\n"
 )
 
 // ErrNone means that no secret has the given name.
 var ErrNone = i18n.Errorf("there is no such secret")
 
 // checkName returns an error if a name cannot be used for a file and in ${secret:NAME}.
-func check(name string) error {
+func checkName(name string) error {
 	const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
 	if name == "" || len(name) > 64 || name[0] == '.' || strings.Trim(name, letters) != "" {
 		return i18n.Errorf("%q is not a valid name for a secret: use up to 64 letters, digits, dots, dashes or "+
@@ -71,11 +71,11 @@ func check(name string) error {
 
 // Set stores a secret. It replaces any secret with the same name.
 func (s Store) Set(name, value string) error {
-	if err := check(name); err != nil {
+	if err := checkName(name); err != nil {
 		return err
 	}
 
-	box, err := s.cipher(true)
+	box, err := s.loadCipher(true)
 	if err == nil {
 		err = os.MkdirAll(s.Dir, 0o700)
 	}
@@ -83,7 +83,7 @@ func (s Store) Set(name, value string) error {
 	if err == nil {
 		// The name is authenticated too, so a renamed file cannot be read.
 		err = atomicfile.Write(filepath.Join(s.Dir, name),
-			box.Seal([]byte(header), nil, []byte(value), []byte(name)), 0o600)
+			box.Seal([]byte(fileHeader), nil, []byte(value), []byte(name)), 0o600)
 	}
 
 	if err != nil {
@@ -95,7 +95,7 @@ func (s Store) Set(name, value string) error {
 
 // Value returns a secret. The error is ErrNone when it does not exist.
 func (s Store) Value(name string) (string, error) {
-	if err := check(name); err != nil {
+	if err := checkName(name); err != nil {
 		return "", err
 	}
 
@@ -107,17 +107,17 @@ func (s Store) Value(name string) (string, error) {
 		return "", i18n.Errorf("read the secret %s: %w", name, err)
 	}
 
-	box, err := s.cipher(false)
+	box, err := s.loadCipher(false)
 	if err != nil {
 		return "", i18n.Errorf("read the secret %s: %w", name, err)
 	}
 
-	sealed, headed := bytes.CutPrefix(sealed, []byte(family))
+	sealed, headed := bytes.CutPrefix(sealed, []byte(headerPrefix))
 	if headed { // Earlier versions wrote no header.
 		number, rest, _ := bytes.Cut(sealed, []byte("\n"))
-		if string(number) != version {
+		if string(number) != formatVersion {
 			return "", i18n.Errorf("read the secret %s: its format is %q, this version reads %s: use a newer "+
-				"roboconf, or set it again", name, number, version)
+				"roboconf, or set it again", name, number, formatVersion)
 		}
 		sealed = rest
 	}
@@ -140,7 +140,7 @@ func (s Store) Names() ([]string, error) {
 
 	var names []string
 	for _, e := range entries {
-		if e.Type().IsRegular() && check(e.Name()) == nil {
+		if e.Type().IsRegular() && checkName(e.Name()) == nil {
 			names = append(names, e.Name())
 		}
 	}
@@ -151,7 +151,7 @@ func (s Store) Names() ([]string, error) {
 
 // Remove deletes a secret. The error is ErrNone when it does not exist.
 func (s Store) Remove(name string) error {
-	err := check(name)
+	err := checkName(name)
 	if err == nil {
 		err = os.Remove(filepath.Join(s.Dir, name))
 	}
@@ -167,10 +167,10 @@ func (s Store) Remove(name string) error {
 }
 
 // loadCipher reads the key of the store and returns its cipher. If create is set, it generates a missing key.
-func (s Store) cipher(create bool) (cipher.AEAD, error) {
+func (s Store) loadCipher(create bool) (cipher.AEAD, error) {
 	key, err := os.ReadFile(s.Key)
 	if errors.Is(err, fs.ErrNotExist) && create {
-		if key, err = s.draw(); err != nil {
+		if key, err = s.generateKey(); err != nil {
 			return nil, i18n.Errorf("create the key for secrets: %w", err)
 		}
 	}
@@ -192,7 +192,7 @@ func (s Store) cipher(create bool) (cipher.AEAD, error) {
 
 // generateKey creates the key file with a random key, and returns the key. If two processes do this at the same time,
 // both get the same key.
-func (s Store) draw() ([]byte, error) {
+func (s Store) generateKey() ([]byte, error) {
 	if err := os.MkdirAll(filepath.Dir(s.Key), 0o700); err != nil {
 		return nil, err
 	}

@@ -166,11 +166,11 @@ func TestFormats(t *testing.T) {
 
 	file := filepath.Join(s.Dir, "aws")
 	text, err := os.ReadFile(file)
-	if err != nil || !strings.HasPrefix(string(text), header) {
+	if err != nil || !strings.HasPrefix(string(text), fileHeader) {
 		t.Fatalf("%q, %v", text, err)
 	}
 
-	sealed := strings.TrimPrefix(string(text), header)
+	sealed := strings.TrimPrefix(string(text), fileHeader)
 	if err := os.WriteFile(file, []byte(sealed), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -179,7 +179,7 @@ func TestFormats(t *testing.T) {
 		t.Errorf("without a header: %q, %v", got, err)
 	}
 
-	if err := os.WriteFile(file, []byte(family+"2\n"+sealed), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(headerPrefix+"2\n"+sealed), 0o600); err != nil {
 		t.Fatal(err)
 	}
 

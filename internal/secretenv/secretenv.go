@@ -13,14 +13,14 @@ import (
 const Variable = "ROBOCONF_SECRET_PLACES"
 
 // minMaskedLength is the length below which a value is not masked, because it would be found in any text.
-const shortest = 4
+const minMaskedLength = 4
 
 // Mark adds Variable to env if any value in env contains one of the secrets.
 func Mark(env map[string]string, secrets []string) {
 	var places []string
 	for name, value := range env {
 		for _, secret := range secrets {
-			if at := strings.Index(value, secret); at >= 0 && len(secret) >= shortest {
+			if at := strings.Index(value, secret); at >= 0 && len(secret) >= minMaskedLength {
 				places = append(places, fmt.Sprintf("%d:%d:%s", at, at+len(secret), name))
 			}
 		}
@@ -56,7 +56,7 @@ func Secrets(environ []string) (secrets []string) {
 // Forms returns the texts to mask for a secret: the secret itself, and the ways in which set -x prints it. It returns
 // nil for a secret that is too short.
 func Forms(secret string) []string {
-	if len(secret) < shortest {
+	if len(secret) < minMaskedLength {
 		return nil
 	}
 	return []string{secret, strings.ReplaceAll(secret, "'", `'\''`), ansiQuoted(secret)}

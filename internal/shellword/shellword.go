@@ -5,14 +5,14 @@ import "strings"
 
 // safeChars lists the characters that have no special meaning within a word in the POSIX shell (XCU 2.2), bash, zsh and
 // fish.
-const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:,=@%+"
+const safeChars = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:,=@%+"
 
 // Join returns a line that a shell splits into these words. Only words that need quotes get them.
 func Join(words ...string) string {
 	quoted := make([]string, len(words))
 	for i, word := range words {
 		quoted[i] = word
-		if word == "" || strings.Trim(word, plain) != "" {
+		if word == "" || strings.Trim(word, safeChars) != "" {
 			quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 		}
 	}
@@ -30,7 +30,7 @@ func File(path string) string {
 
 // octalEscaper escapes the characters that shells treat differently between single quotes. There, tcsh reads line
 // breaks and ! differently from sh, and fish reads \ differently.
-var octal = strings.NewReplacer("\n", `\0012`, "!", `\0041`, `\`, `\0134`, "'", `\0047`)
+var octalEscaper = strings.NewReplacer("\n", `\0012`, "!", `\0041`, `\`, `\0134`, "'", `\0047`)
 
 // Remote returns a command for an SSH server, which the login shell of any account splits into these words.
 func Remote(words ...string) string {
@@ -45,5 +45,5 @@ func Remote(words ...string) string {
 		return line
 	}
 
-	return `exec sh -c 'eval "exec $(printf %b "$0")"' '` + octal.Replace(line) + "'"
+	return `exec sh -c 'eval "exec $(printf %b "$0")"' '` + octalEscaper.Replace(line) + "'"
 }

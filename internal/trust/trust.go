@@ -34,7 +34,7 @@ func (u Use) String() string { return "! " + u.Words().String() }
 
 // Words describes the use and its place. Invisible characters are escaped, so that no part of a command can be hidden.
 func (u Use) Words() i18n.Text {
-	return i18n.Textf("%s  %s, %s", u.What, u.Key(), u.Where).Mask(visible)
+	return i18n.Textf("%s  %s, %s", u.What, u.Key(), u.Where).Mask(escapeInvisible)
 }
 
 // Key returns the key of the line.
@@ -44,7 +44,7 @@ func (u Use) Key() string {
 }
 
 // escapeInvisible escapes control characters, invisible characters and unusual spaces.
-func visible(text string) string {
+func escapeInvisible(text string) string {
 	var b strings.Builder
 	for _, r := range text {
 		if (r != ' ' && !unicode.IsGraphic(r)) || (r != ' ' && unicode.IsSpace(r)) {
@@ -89,14 +89,16 @@ type Record struct {
 	Lines  []string  `json:"lines"` // SHA-256 of each line, because a line may contain a password
 }
 
-const format = 1
+const recordFormat = 1
 
-func sum(text string) string {
+func sha256Hex(text string) string {
 	s := sha256.Sum256([]byte(text))
 	return hex.EncodeToString(s[:])
 }
 
-func (s Store) file(folder string) string { return filepath.Join(s.Dir, sum(folder)+".json") }
+func (s Store) recordPath(folder string) string {
+	return filepath.Join(s.Dir, sha256Hex(folder)+".json")
+}
 
 // Missing returns the uses that are not allowed for a folder. The folder must be an absolute path.
 func (s Store) Missing(folder string, uses []Use) ([]Use, error) {
@@ -109,7 +111,9 @@ func (s Store) Missing(folder string, uses []Use) ([]Use, error) {
 		return nil, err
 	}
 
-	return slices.DeleteFunc(slices.Clone(uses), func(u Use) bool { return slices.Contains(lines, sum(u.Line)) }), nil
+	return slices.DeleteFunc(slices.Clone(uses), func(u Use) bool {
+		return slices.Contains(lines, sha256Hex(u.Line))
+	}), nil
 }
 
 // Allowed returns the hashes of the lines that are allowed for a folder, either in general or in the environment.
@@ -131,7 +135,7 @@ func (s Store) AllowThere(folder string, uses []Use, now time.Time) error {
 	}
 
 	for _, u := range uses {
-		lines = append(lines, sum(u.Line))
+		lines = append(lines, sha256Hex(u.Line))
 	}
 
 	return s.AllowLines(s.There(folder), lines, now)
@@ -144,14 +148,14 @@ func (s Store) RemoveThere(folder string) error { return s.Remove(s.There(folder
 func (s Store) Allow(folder string, uses []Use, now time.Time) error {
 	var lines []string
 	for _, u := range uses {
-		lines = append(lines, sum(u.Line))
+		lines = append(lines, sha256Hex(u.Line))
 	}
 	return s.AllowLines(folder, lines, now)
 }
 
 // Lines returns the Record.Lines of a folder, or nil if the folder is not trusted.
 func (s Store) Lines(folder string) ([]string, error) {
-	r, err := read(s.file(folder))
+	r, err := readRecord(s.recordPath(folder))
 	if s.Dir == "" || errors.Is(err, fs.ErrNotExist) || (err == nil && r.Folder != folder) {
 		return nil, nil
 	}
@@ -164,7 +168,7 @@ func (s Store) AllowLines(folder string, lines []string, now time.Time) error {
 		return i18n.Errorf("save that the folder is trusted: no place for it is known; set HOME or XDG_STATE_HOME")
 	}
 
-	r := Record{Format: format, Folder: folder, Time: now.UTC().Truncate(time.Second), Lines: []string{}}
+	r := Record{Format: recordFormat, Folder: folder, Time: now.UTC().Truncate(time.Second), Lines: []string{}}
 	r.Lines = append(r.Lines, lines...)
 	slices.Sort(r.Lines)
 	r.Lines = slices.Compact(r.Lines)
@@ -174,7 +178,7 @@ func (s Store) AllowLines(folder string, lines []string, now time.Time) error {
 		err = os.MkdirAll(s.Dir, 0o700)
 	}
 	if err == nil {
-		err = atomicfile.Write(s.file(folder), append(text, '\n'), 0o600)
+		err = atomicfile.Write(s.recordPath(folder), append(text, '\n'), 0o600)
 	}
 
 	if err != nil {
@@ -184,7 +188,7 @@ func (s Store) AllowLines(folder string, lines []string, now time.Time) error {
 	return nil
 }
 
-func read(name string) (Record, error) {
+func readRecord(name string) (Record, error) {
 	var r Record
 	text, err := os.ReadFile(name)
 	if err == nil {
@@ -194,7 +198,7 @@ func read(name string) (Record, error) {
 	switch {
 	case err != nil:
 		return Record{}, i18n.Errorf("read the trusted folders: %s: %w", name, err)
-	case r.Format > format:
+	case r.Format > recordFormat:
 		return Record{},
 			i18n.Errorf("read the trusted folders: %s was written by a newer version of roboconf; use that version",
 				name)
@@ -213,7 +217,7 @@ func (s Store) List() ([]Record, error) {
 	var list []Record
 	var problem error
 	for _, file := range files {
-		r, err := read(file)
+		r, err := readRecord(file)
 		if err == nil {
 			list = append(list, r)
 		}
@@ -229,7 +233,7 @@ var ErrNone = i18n.Errorf("it is not trusted")
 
 // Remove deletes the permissions of a folder. The error is ErrNone when there are none.
 func (s Store) Remove(folder string) error {
-	err := os.Remove(s.file(folder))
+	err := os.Remove(s.recordPath(folder))
 	if errors.Is(err, fs.ErrNotExist) {
 		err = ErrNone
 	}

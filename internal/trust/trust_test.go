@@ -47,7 +47,7 @@ func TestLinesAreTrustedOnce(t *testing.T) {
 		t.Errorf("%+v, %v", list, err)
 	}
 
-	if info, err := os.Stat(s.file("/app")); err != nil || info.Mode().Perm() != 0o600 {
+	if info, err := os.Stat(s.recordPath("/app")); err != nil || info.Mode().Perm() != 0o600 {
 		t.Error("others can read it", err)
 	}
 
@@ -66,7 +66,7 @@ func TestDamagedRecord(t *testing.T) {
 	s := Store{Dir: t.TempDir()}
 	use := []Use{{Line: "x"}}
 	for _, text := range []string{"", "{", `{"format": 2, "folder": "/app"}`} {
-		if err := os.WriteFile(s.file("/app"), []byte(text), 0o600); err != nil {
+		if err := os.WriteFile(s.recordPath("/app"), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 

@@ -52,7 +52,7 @@ const skipMark = "_"
 // that it can still find. Another builder may accept the file: the classic one has no here-documents, so it runs
 // "RUN echo $((1 <<4))". The arguments of a faulty instruction are only split at white space.
 func Parse(text string) ([]Instruction, error) {
-	lines := strings.Split(validText(text), "\n")
+	lines := strings.Split(sanitizeText(text), "\n")
 	skipped := map[int]bool{}
 	var firstErr error
 
@@ -64,7 +64,7 @@ func Parse(text string) ([]Instruction, error) {
 		}
 
 		if result != nil {
-			return instructions(result, skipped), firstErr
+			return convertInstructions(result, skipped), firstErr
 		}
 
 		if line < 1 || line > len(lines) || !isInstruction(lines[line-1]) {
@@ -78,7 +78,7 @@ func Parse(text string) ([]Instruction, error) {
 }
 
 // sanitizeText removes a byte order mark, and replaces the bytes about which BuildKit's lexer would print a warning.
-func validText(text string) string {
+func sanitizeText(text string) string {
 	const replacement = string(unicode.ReplacementChar)
 	text = strings.ToValidUTF8(strings.TrimPrefix(text, "\ufeff"), replacement)
 	return strings.ReplaceAll(text, "\x00", replacement)
@@ -108,7 +108,7 @@ func hasInstruction(lines []string) bool {
 }
 
 // convertInstructions converts the result of the parser. skipped contains the lines that were prefixed with skipMark.
-func instructions(result *parser.Result, skipped map[int]bool) []Instruction {
+func convertInstructions(result *parser.Result, skipped map[int]bool) []Instruction {
 	var list []Instruction
 	for _, node := range result.AST.Children {
 		keyword := node.Value
@@ -129,7 +129,7 @@ func instructions(result *parser.Result, skipped map[int]bool) []Instruction {
 			Escape:  result.EscapeToken,
 		}
 
-		i.Args, i.Text = arguments(node)
+		i.Args, i.Text = nodeArguments(node)
 		list = append(list, i)
 	}
 
@@ -137,7 +137,7 @@ func instructions(result *parser.Result, skipped map[int]bool) []Instruction {
 }
 
 // nodeArguments returns the values of Instruction.Args and Instruction.Text for a node of the parser.
-func arguments(node *parser.Node) (args []string, text string) {
+func nodeArguments(node *parser.Node) (args []string, text string) {
 	var values []string
 	for next := node.Next; next != nil; next = next.Next {
 		values = append(values, next.Value)

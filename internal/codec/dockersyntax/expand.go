@@ -20,7 +20,7 @@ type Lookup func(name string) (string, bool)
 // word or a result longer than MaxValue; the word is then returned as it is.
 func (i Instruction) Expand(word string, lookup Lookup) (value string, exact bool) {
 	lexer := shell.NewLex(cmp.Or(i.Escape, parser.DefaultEscapeToken))
-	value, unset, err := lexer.ProcessWord(validText(word), variables(lookup))
+	value, unset, err := lexer.ProcessWord(sanitizeText(word), lexerEnv(lookup))
 	if err != nil || len(value) > MaxValue {
 		return word, false
 	}
@@ -29,9 +29,9 @@ func (i Instruction) Expand(word string, lookup Lookup) (value string, exact boo
 }
 
 // lexerEnv adapts a Lookup to the interface that BuildKit's lexer expects.
-type variables Lookup
+type lexerEnv Lookup
 
-func (v variables) Get(name string) (string, bool) { return v(name) }
+func (v lexerEnv) Get(name string) (string, bool) { return v(name) }
 
 // Keys returns no names, because BuildKit only uses them for suggestions.
-func (variables) Keys() []string { return nil }
+func (lexerEnv) Keys() []string { return nil }

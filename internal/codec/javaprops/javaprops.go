@@ -23,24 +23,24 @@ type Entry struct {
 // sequences are kept as they are written, so the properties are complete even with an error.
 func Decode(text string) (entries []Entry, err error) {
 	r := reader{text: strings.TrimPrefix(text, "\uFEFF"), line: 1}
-	for r.at < len(r.text) {
-		switch c := r.text[r.at]; {
+	for r.pos < len(r.text) {
+		switch c := r.text[r.pos]; {
 		case isBlank(c):
-			r.at++
+			r.pos++
 
-		case isEnd(c):
-			r.next()
+		case isLineEnd(c):
+			r.skipLineEnd()
 
 		case c == '#' || c == '!':
-			for r.at < len(r.text) && !isEnd(r.text[r.at]) {
-				r.at++
+			for r.pos < len(r.text) && !isLineEnd(r.text[r.pos]) {
+				r.pos++
 			}
 
 		default:
 			e := Entry{Line: r.line}
-			e.Key = r.word(func(c byte) bool { return isBlank(c) || c == '=' || c == ':' })
-			r.separator()
-			e.Value = r.word(func(byte) bool { return false })
+			e.Key = r.readToken(func(c byte) bool { return isBlank(c) || c == '=' || c == ':' })
+			r.skipSeparator()
+			e.Value = r.readToken(func(byte) bool { return false })
 
 			entries = append(entries, e)
 			if r.err != nil && err == nil {
@@ -54,57 +54,57 @@ func Decode(text string) (entries []Entry, err error) {
 
 type reader struct {
 	text string
-	at   int
+	pos  int
 	line int
 	err  error
 }
 
-func isBlank(c byte) bool { return c == ' ' || c == '\t' || c == '\f' }
-func isEnd(c byte) bool   { return c == '\n' || c == '\r' }
+func isBlank(c byte) bool   { return c == ' ' || c == '\t' || c == '\f' }
+func isLineEnd(c byte) bool { return c == '\n' || c == '\r' }
 
 // skipLineEnd skips the end of a line: CR, LF or both.
-func (r *reader) next() {
-	if strings.HasPrefix(r.text[r.at:], "\r\n") {
-		r.at++
+func (r *reader) skipLineEnd() {
+	if strings.HasPrefix(r.text[r.pos:], "\r\n") {
+		r.pos++
 	}
-	r.at++
+	r.pos++
 	r.line++
 }
 
-func (r *reader) blanks() {
-	for r.at < len(r.text) && isBlank(r.text[r.at]) {
-		r.at++
+func (r *reader) skipBlanks() {
+	for r.pos < len(r.text) && isBlank(r.text[r.pos]) {
+		r.pos++
 	}
 }
 
 // skipSeparator skips spaces and one equals sign or colon.
-func (r *reader) separator() {
-	r.blanks()
-	if r.at < len(r.text) && (r.text[r.at] == '=' || r.text[r.at] == ':') {
-		r.at++
-		r.blanks()
+func (r *reader) skipSeparator() {
+	r.skipBlanks()
+	if r.pos < len(r.text) && (r.text[r.pos] == '=' || r.text[r.pos] == ':') {
+		r.pos++
+		r.skipBlanks()
 	}
 }
 
 // readToken reads and unescapes a key or a value, including continued lines. It stops at the end of the line, or at a
 // byte that isDelimiter accepts.
-func (r *reader) word(ends func(byte) bool) string {
+func (r *reader) readToken(isDelimiter func(byte) bool) string {
 	var b strings.Builder
-	for r.at < len(r.text) {
-		start := r.at
+	for r.pos < len(r.text) {
+		start := r.pos
 
-		for r.at < len(r.text) && r.text[r.at] != '\\' && !isEnd(r.text[r.at]) && !ends(r.text[r.at]) {
-			r.at++
+		for r.pos < len(r.text) && r.text[r.pos] != '\\' && !isLineEnd(r.text[r.pos]) && !isDelimiter(r.text[r.pos]) {
+			r.pos++
 		}
 
-		b.WriteString(r.text[start:r.at])
+		b.WriteString(r.text[start:r.pos])
 
-		if r.at == len(r.text) || r.text[r.at] != '\\' {
+		if r.pos == len(r.text) || r.text[r.pos] != '\\' {
 			break
 		}
 
-		r.at++
-		r.escape(&b)
+		r.pos++
+		r.readEscape(&b)
 	}
 
 	return b.String()
@@ -112,66 +112,66 @@ func (r *reader) word(ends func(byte) bool) string {
 
 // controlChars lists the characters whose escape sequence is a letter. escapeLetters lists those letters in the same
 // order.
-const controls, letters = "\t\n\r\f", "tnrf"
+const controlChars, escapeLetters = "\t\n\r\f", "tnrf"
 
 // readEscape decodes the escape sequence or the line continuation after a backslash into b.
-func (r *reader) escape(b *strings.Builder) {
-	if r.at == len(r.text) {
+func (r *reader) readEscape(b *strings.Builder) {
+	if r.pos == len(r.text) {
 		return
 	}
 
-	c := r.text[r.at]
-	if isEnd(c) {
-		r.next()
-		r.blanks()
+	c := r.text[r.pos]
+	if isLineEnd(c) {
+		r.skipLineEnd()
+		r.skipBlanks()
 		return
 	}
 
-	r.at++
+	r.pos++
 
 	if c == 'u' {
-		r.unicode(b)
+		r.readUnicodeEscape(b)
 		return
 	}
 
-	if i := strings.IndexByte(letters, c); i >= 0 {
-		c = controls[i]
+	if i := strings.IndexByte(escapeLetters, c); i >= 0 {
+		c = controlChars[i]
 	}
 
 	b.WriteByte(c)
 }
 
-var errDigits = errors.New(`\u needs four hexadecimal digits of a character`)
+var errInvalidUnicodeEscape = errors.New(`\u needs four hexadecimal digits of a character`)
 
 // readUnicodeEscape decodes the four hexadecimal digits after \u into b, together with a second surrogate if there is
 // one. It records an invalid sequence in r.err.
-func (r *reader) unicode(b *strings.Builder) {
-	first, ok := r.digits(r.at)
+func (r *reader) readUnicodeEscape(b *strings.Builder) {
+	first, ok := r.parseHex4(r.pos)
 	if !ok {
-		r.err = errDigits
+		r.err = errInvalidUnicodeEscape
 		b.WriteString(`\u`)
 
-		for n := 0; n < 4 && r.at < len(r.text) && r.text[r.at] > ' ' &&
-			r.text[r.at] != '\\' && r.text[r.at] < utf8.RuneSelf; n++ {
-			b.WriteByte(r.text[r.at])
-			r.at++
+		for n := 0; n < 4 && r.pos < len(r.text) && r.text[r.pos] > ' ' &&
+			r.text[r.pos] != '\\' && r.text[r.pos] < utf8.RuneSelf; n++ {
+			b.WriteByte(r.text[r.pos])
+			r.pos++
 		}
 
 		return
 	}
 
-	r.at += 4
+	r.pos += 4
 	if utf16.IsSurrogate(first) {
 		var second rune
-		if strings.HasPrefix(r.text[r.at:], `\u`) {
-			second, _ = r.digits(r.at + 2)
+		if strings.HasPrefix(r.text[r.pos:], `\u`) {
+			second, _ = r.parseHex4(r.pos + 2)
 		}
 
 		first = utf16.DecodeRune(first, second)
 		if first == utf8.RuneError {
-			r.err = errDigits
+			r.err = errInvalidUnicodeEscape
 		} else {
-			r.at += 6
+			r.pos += 6
 		}
 	}
 
@@ -179,7 +179,7 @@ func (r *reader) unicode(b *strings.Builder) {
 }
 
 // parseHex4 parses the four hexadecimal digits at an offset. It returns false if they are missing or invalid.
-func (r *reader) digits(at int) (rune, bool) {
+func (r *reader) parseHex4(at int) (rune, bool) {
 	if at+4 > len(r.text) {
 		return 0, false
 	}
@@ -203,9 +203,9 @@ func escape(s, special string) string {
 	var b strings.Builder
 	for i := range len(s) {
 		c := s[i]
-		if k := strings.IndexByte(controls, c); k >= 0 {
+		if k := strings.IndexByte(controlChars, c); k >= 0 {
 			b.WriteByte('\\')
-			c = letters[k]
+			c = escapeLetters[k]
 		} else if c == '\\' || strings.IndexByte(special, c) >= 0 {
 			b.WriteByte('\\')
 		}

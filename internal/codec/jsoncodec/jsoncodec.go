@@ -36,18 +36,18 @@ type Rules struct {
 type Coder struct {
 	Reading bool
 
-	rules Rules
-	err   error
-	at    string // position of the error, such as "body.imports[2].path"
+	rules       Rules
+	err         error
+	errPosition string // position of the error, such as "body.imports[2].path"
 
 	// out is the output so far, without the closing brace.
-	b     []byte
+	out   []byte
 	depth int
 
 	// object is the object that is being read.
-	v *value
+	object *value
 	// nextField is the index of the field after the last one that was found.
-	next int
+	nextField int
 }
 
 // Need says how a missing or empty field is treated.
@@ -62,25 +62,25 @@ const (
 
 // NewWriter returns a coder that writes an object.
 func NewWriter(r Rules) Coder {
-	return Coder{rules: r, b: append(make([]byte, 0, 512), '{'), depth: 1}
+	return Coder{rules: r, out: append(make([]byte, 0, 512), '{'), depth: 1}
 }
 
 // NewReader returns a coder that reads an object. It returns an error if data is not a strict JSON object.
 func NewReader(r Rules, data []byte) (Coder, error) {
 	v, err := parse(r, string(data))
-	if err == nil && v.kind != isObject {
+	if err == nil && v.kind != kindObject {
 		err = fmt.Errorf("must be an object, not %s", kindNames[v.kind])
 	}
-	return Coder{Reading: true, rules: r, v: &v}, err
+	return Coder{Reading: true, rules: r, object: &v}, err
 }
 
 // JSON returns the text that was written.
-func (c *Coder) JSON() []byte { return append(c.b, '}') }
+func (c *Coder) JSON() []byte { return append(c.out, '}') }
 
 // Err returns the first error. The error of a reader starts with the position of the field.
 func (c *Coder) Err() error {
-	if c.err != nil && c.at != "" {
-		return fmt.Errorf("%s: %w", c.at, c.err)
+	if c.err != nil && c.errPosition != "" {
+		return fmt.Errorf("%s: %w", c.errPosition, c.err)
 	}
 	return c.err
 }
@@ -88,7 +88,7 @@ func (c *Coder) Err() error {
 // Fail records that the value of a field that was read is invalid, unless there is an earlier error.
 func (c *Coder) Fail(name, format string, args ...any) {
 	if c.err == nil {
-		c.at = name
+		c.errPosition = name
 		c.err = fmt.Errorf(format, args...)
 	}
 }
@@ -102,16 +102,16 @@ func (c *Coder) Refuse(err error) {
 
 // findField returns a field of the object that is being read, or nil if it is missing or null. It records an error if a
 // missing field is Required.
-func (c *Coder) field(name string, n Need) *value {
-	i := c.next
+func (c *Coder) findField(name string, n Need) *value {
+	i := c.nextField
 	// Fields are usually read in the order in which they were written.
-	if i >= len(c.v.keys) || c.v.keys[i] != name {
-		i = slices.Index(c.v.keys, name)
+	if i >= len(c.object.keys) || c.object.keys[i] != name {
+		i = slices.Index(c.object.keys, name)
 	}
 
 	if i >= 0 {
-		c.next = i + 1
-		if v := &c.v.items[i]; v.kind != isNull {
+		c.nextField = i + 1
+		if v := &c.object.items[i]; v.kind != kindNull {
 			return v
 		}
 	}
@@ -124,8 +124,8 @@ func (c *Coder) field(name string, n Need) *value {
 }
 
 // findFieldOfKind is like findField, but records an error and returns nil if the field has a different kind.
-func (c *Coder) find(name string, kind byte, n Need) *value {
-	v := c.field(name, n)
+func (c *Coder) findFieldOfKind(name string, kind byte, n Need) *value {
+	v := c.findField(name, n)
 	if v != nil && v.kind != kind {
 		c.Fail(name, "is %s, not %s", kindNames[v.kind], kindNames[kind])
 		return nil
@@ -135,43 +135,43 @@ func (c *Coder) find(name string, kind byte, n Need) *value {
 
 // readNested calls codeFields with v as the object that is being read. v is the value of the field name, or its item i
 // if i is not -1. If there is an error afterwards, it adds that name to the position of the error.
-func (c *Coder) within(v *value, name string, i int, each func()) {
-	outer := c.v
-	next := c.next
-	c.v = v
-	c.next = 0
-	each()
-	c.v = outer
-	c.next = next
+func (c *Coder) readNested(v *value, name string, i int, codeFields func()) {
+	outer := c.object
+	next := c.nextField
+	c.object = v
+	c.nextField = 0
+	codeFields()
+	c.object = outer
+	c.nextField = next
 
 	if c.err == nil {
 		return
 	}
 
 	if i >= 0 {
-		name = item(name, i)
+		name = itemName(name, i)
 	}
-	if c.at != "" {
-		name += "." + c.at
+	if c.errPosition != "" {
+		name += "." + c.errPosition
 	}
 
-	c.at = name
+	c.errPosition = name
 }
 
-func item(name string, i int) string { return name + "[" + strconv.Itoa(i) + "]" }
+func itemName(name string, i int) string { return name + "[" + strconv.Itoa(i) + "]" }
 
 // Keys returns the names of all fields of the object that is read.
 func (c *Coder) Keys() []string {
-	keys := make([]string, len(c.v.keys))
-	for i, key := range c.v.keys {
+	keys := make([]string, len(c.object.keys))
+	for i, key := range c.object.keys {
 		keys[i] = strings.Clone(key)
 	}
 	return keys
 }
 
-func (c *Coder) open(bracket byte) {
-	c.sep()
-	c.b = append(c.b, bracket)
+func (c *Coder) writeOpening(bracket byte) {
+	c.writeComma()
+	c.out = append(c.out, bracket)
 
 	c.depth++
 	if c.depth > c.rules.MaxDepth {
@@ -179,41 +179,41 @@ func (c *Coder) open(bracket byte) {
 	}
 }
 
-func (c *Coder) close(bracket byte) {
-	c.b = append(c.b, bracket)
+func (c *Coder) writeClosing(bracket byte) {
+	c.out = append(c.out, bracket)
 	c.depth--
 }
 
 // writeComma writes a comma if a field or an item precedes the next one.
-func (c *Coder) sep() {
-	if last := c.b[len(c.b)-1]; last != '{' && last != '[' && last != ':' {
-		c.b = append(c.b, ',')
+func (c *Coder) writeComma() {
+	if last := c.out[len(c.out)-1]; last != '{' && last != '[' && last != ':' {
+		c.out = append(c.out, ',')
 	}
 }
 
 // writeKey writes the name of a field. Its value must follow.
-func (c *Coder) key(name string) {
-	c.quote(name)
-	c.b = append(c.b, ':')
+func (c *Coder) writeKey(name string) {
+	c.writeString(name)
+	c.out = append(c.out, ':')
 }
 
 // beginField writes the name of a field and returns true, unless the field is omitted because it is empty.
-func (c *Coder) begin(name string, n Need, empty bool) bool {
+func (c *Coder) beginField(name string, n Need, empty bool) bool {
 	if empty && n == OmitEmpty {
 		return false
 	}
-	c.key(name)
+	c.writeKey(name)
 	return true
 }
 
-func (c *Coder) quote(s string) {
-	c.sep()
+func (c *Coder) writeString(s string) {
+	c.writeComma()
 
 	if c.rules.Lenient {
 		s = strings.ToValidUTF8(s, "\uFFFD")
 	}
 
-	c.b = append(c.b, '"')
+	c.out = append(c.out, '"')
 	plain := 0
 	ascii := true
 	for i := 0; i < len(s); i++ {
@@ -223,92 +223,92 @@ func (c *Coder) quote(s string) {
 			continue
 		}
 
-		c.b = append(c.b, s[plain:i]...)
+		c.out = append(c.out, s[plain:i]...)
 		plain = i + 1
-		c.escape(b)
+		c.writeEscaped(b)
 	}
 
-	c.b = append(c.b, s[plain:]...)
-	c.b = append(c.b, '"')
+	c.out = append(c.out, s[plain:]...)
+	c.out = append(c.out, '"')
 
 	if !ascii && !utf8.ValidString(s) {
 		c.Refuse(fmt.Errorf("%q is not UTF-8", s))
 	}
 }
 
-func (c *Coder) escape(b byte) {
+func (c *Coder) writeEscaped(b byte) {
 	switch b {
 	case '"', '\\':
-		c.b = append(c.b, '\\', b)
+		c.out = append(c.out, '\\', b)
 	case '\n':
-		c.b = append(c.b, `\n`...)
+		c.out = append(c.out, `\n`...)
 	case '\r':
-		c.b = append(c.b, `\r`...)
+		c.out = append(c.out, `\r`...)
 	case '\t':
-		c.b = append(c.b, `\t`...)
+		c.out = append(c.out, `\t`...)
 	default:
 		if b == 0 && !c.rules.Lenient {
 			c.Refuse(errors.New("a text contains NUL"))
 		}
-		c.b = append(c.b, `\u00`...)
-		c.b = append(c.b, "0123456789abcdef"[b>>4], "0123456789abcdef"[b&15])
+		c.out = append(c.out, `\u00`...)
+		c.out = append(c.out, "0123456789abcdef"[b>>4], "0123456789abcdef"[b&15])
 	}
 }
 
 // Null writes a field with the value null.
 func (c *Coder) Null(name string) {
-	c.key(name)
-	c.b = append(c.b, "null"...)
+	c.writeKey(name)
+	c.out = append(c.out, "null"...)
 }
 
 // Object codes a field that contains an object. codeFields codes the fields of that object. It is not called if the
 // object is missing.
-func (c *Coder) Object(name string, n Need, each func()) {
+func (c *Coder) Object(name string, n Need, codeFields func()) {
 	if !c.Reading {
-		c.key(name)
-		c.open('{')
-		each()
-		c.close('}')
-	} else if v := c.find(name, isObject, n); v != nil && c.err == nil {
-		c.within(v, name, -1, each)
+		c.writeKey(name)
+		c.writeOpening('{')
+		codeFields()
+		c.writeClosing('}')
+	} else if v := c.findFieldOfKind(name, kindObject, n); v != nil && c.err == nil {
+		c.readNested(v, name, -1, codeFields)
 	}
 }
 
 // List codes a field that contains an array of objects. codeFields codes the fields of one item. When writing, List
 // also covers items that codeFields appends to the list.
-func List[T any](c *Coder, name string, l *[]T, n Need, each func(*T)) {
+func List[T any](c *Coder, name string, l *[]T, n Need, codeFields func(*T)) {
 	if !c.Reading {
-		if c.begin(name, n, len(*l) == 0) {
-			c.open('[')
+		if c.beginField(name, n, len(*l) == 0) {
+			c.writeOpening('[')
 			for i := 0; i < len(*l); i++ {
-				c.open('{')
-				each(&(*l)[i])
-				c.close('}')
+				c.writeOpening('{')
+				codeFields(&(*l)[i])
+				c.writeClosing('}')
 			}
-			c.close(']')
+			c.writeClosing(']')
 		}
 
 		return
 	}
 
-	v := c.find(name, isArray, n)
+	v := c.findFieldOfKind(name, kindArray, n)
 	if v == nil || len(v.items) == 0 {
 		return
 	}
 
 	*l = make([]T, len(v.items))
 	for i := 0; i < len(v.items) && c.err == nil; i++ {
-		if v := &v.items[i]; v.kind == isObject {
-			c.within(v, name, i, func() { each(&(*l)[i]) })
+		if v := &v.items[i]; v.kind == kindObject {
+			c.readNested(v, name, i, func() { codeFields(&(*l)[i]) })
 		} else {
-			c.Fail(item(name, i), "is %s, not an object", kindNames[v.kind])
+			c.Fail(itemName(name, i), "is %s, not an object", kindNames[v.kind])
 		}
 	}
 }
 
 // Map codes a field that contains an object with arbitrary keys. codeValue must code each value as a field named key.
 // Writing sorts the keys.
-func Map[V any](c *Coder, name string, m *map[string]V, n Need, each func(key string, v *V)) {
+func Map[V any](c *Coder, name string, m *map[string]V, n Need, codeValue func(key string, v *V)) {
 	if !c.Reading && n == OmitEmpty && len(*m) == 0 {
 		return
 	}
@@ -322,7 +322,7 @@ func Map[V any](c *Coder, name string, m *map[string]V, n Need, each func(key st
 
 		for _, key := range keys {
 			v := (*m)[key]
-			each(key, &v)
+			codeValue(key, &v)
 			if c.Reading {
 				(*m)[key] = v
 			}
@@ -333,14 +333,14 @@ func Map[V any](c *Coder, name string, m *map[string]V, n Need, each func(key st
 // String codes a string.
 func (c *Coder) String(name string, s *string, n Need) {
 	if c.Reading {
-		if v := c.find(name, isString, n); v != nil {
+		if v := c.findFieldOfKind(name, kindString, n); v != nil {
 			*s = strings.Clone(v.text)
 			if *s == "" && n == Required {
 				c.Fail(name, "is empty")
 			}
 		}
-	} else if c.begin(name, n, *s == "") {
-		c.quote(*s)
+	} else if c.beginField(name, n, *s == "") {
+		c.writeString(*s)
 	}
 }
 
@@ -354,7 +354,7 @@ func (c *Coder) Opt(name string, s *string) { c.String(name, s, OmitEmpty) }
 func (c *Coder) Maybe(name string, set *bool, s *string) {
 	switch {
 	case c.Reading:
-		v := c.find(name, isString, Optional)
+		v := c.findFieldOfKind(name, kindString, Optional)
 		*set = v != nil
 		if *set {
 			*s = strings.Clone(v.text)
@@ -369,17 +369,17 @@ func (c *Coder) Maybe(name string, set *bool, s *string) {
 // Texts codes an array of non-empty strings.
 func (c *Coder) Texts(name string, l *[]string, n Need) {
 	if !c.Reading {
-		if c.begin(name, n, len(*l) == 0) {
-			c.open('[')
+		if c.beginField(name, n, len(*l) == 0) {
+			c.writeOpening('[')
 			for _, s := range *l {
-				c.quote(s)
+				c.writeString(s)
 			}
-			c.close(']')
+			c.writeClosing(']')
 		}
-	} else if v := c.find(name, isArray, n); v != nil {
+	} else if v := c.findFieldOfKind(name, kindArray, n); v != nil {
 		for i := range v.items {
-			if v := &v.items[i]; v.kind != isString || v.text == "" {
-				c.Fail(item(name, i), "is not a text, or is empty")
+			if v := &v.items[i]; v.kind != kindString || v.text == "" {
+				c.Fail(itemName(name, i), "is not a text, or is empty")
 				return
 			}
 			*l = append(*l, strings.Clone(v.items[i].text))
@@ -390,48 +390,48 @@ func (c *Coder) Texts(name string, l *[]string, n Need) {
 // Flag codes a boolean.
 func (c *Coder) Flag(name string, on *bool, n Need) {
 	if c.Reading {
-		if v := c.find(name, isBool, n); v != nil {
+		if v := c.findFieldOfKind(name, kindBool, n); v != nil {
 			*on = v.text == "true"
 		}
-	} else if c.begin(name, n, !*on) {
-		c.b = strconv.AppendBool(c.b, *on)
+	} else if c.beginField(name, n, !*on) {
+		c.out = strconv.AppendBool(c.out, *on)
 	}
 }
 
 // Count codes an unsigned integer.
 func (c *Coder) Count(name string, count *uint64, n Need) {
 	if c.Reading {
-		if v := c.find(name, isNumber, n); v != nil {
+		if v := c.findFieldOfKind(name, kindNumber, n); v != nil {
 			var err error
 			*count, err = strconv.ParseUint(v.text, 10, 64)
 			if err != nil {
 				c.Fail(name, "%s is not an integer from 0 on", v.text)
 			}
 		}
-	} else if c.begin(name, n, *count == 0) {
-		c.b = strconv.AppendUint(c.b, *count, 10)
+	} else if c.beginField(name, n, *count == 0) {
+		c.out = strconv.AppendUint(c.out, *count, 10)
 	}
 }
 
 // Int codes an integer.
 func Int[T ~int | ~int32 | ~int64 | ~uint8](c *Coder, name string, i *T, n Need) {
 	if c.Reading {
-		if v := c.find(name, isNumber, n); v != nil {
+		if v := c.findFieldOfKind(name, kindNumber, n); v != nil {
 			wide, err := strconv.ParseInt(v.text, 10, 64)
 			*i = T(wide)
 			if err != nil || int64(*i) != wide {
 				c.Fail(name, "%s is not an integer, or is too large", v.text)
 			}
 		}
-	} else if c.begin(name, n, *i == 0) {
-		c.b = strconv.AppendInt(c.b, int64(*i), 10)
+	} else if c.beginField(name, n, *i == 0) {
+		c.out = strconv.AppendInt(c.out, int64(*i), 10)
 	}
 }
 
 // Time codes a time in UTC. Only the zero time is empty.
 func (c *Coder) Time(name string, t *time.Time, n Need) {
 	if c.Reading {
-		if v := c.find(name, isString, n); v != nil {
+		if v := c.findFieldOfKind(name, kindString, n); v != nil {
 			at, err := time.Parse(time.RFC3339Nano, v.text)
 			if err != nil || (!c.rules.Lenient && !strings.HasSuffix(v.text, "Z")) {
 				c.Fail(name, "%q is not a UTC time of the form 2006-01-02T15:04:05Z", v.text)
@@ -439,40 +439,40 @@ func (c *Coder) Time(name string, t *time.Time, n Need) {
 			}
 			*t = at.UTC()
 		}
-	} else if c.begin(name, n, t.IsZero()) {
+	} else if c.beginField(name, n, t.IsZero()) {
 		utc := t.UTC()
 		if y := utc.Year(); y < 0 || y > 9999 {
 			c.Refuse(fmt.Errorf("%s: the year %d cannot be written", name, y))
 		}
-		c.b = append(c.b, '"')
-		c.b = utc.AppendFormat(c.b, time.RFC3339Nano)
-		c.b = append(c.b, '"')
+		c.out = append(c.out, '"')
+		c.out = utc.AppendFormat(c.out, time.RFC3339Nano)
+		c.out = append(c.out, '"')
 	}
 }
 
 // Bytes codes bytes as base64. Only nil is empty.
 func (c *Coder) Bytes(name string, b *[]byte, n Need) {
 	if c.Reading {
-		if v := c.find(name, isString, n); v != nil {
+		if v := c.findFieldOfKind(name, kindString, n); v != nil {
 			var err error
 			*b, err = base64.StdEncoding.DecodeString(v.text)
 			if err != nil {
 				c.Fail(name, "is not base64")
 			}
 		}
-	} else if c.begin(name, n, *b == nil) {
-		c.quote(base64.StdEncoding.EncodeToString(*b))
+	} else if c.beginField(name, n, *b == nil) {
+		c.writeString(base64.StdEncoding.EncodeToString(*b))
 	}
 }
 
 // Raw codes an object or an array as its JSON text. It is omitted when text is nil.
 func (c *Coder) Raw(name string, text *[]byte) {
 	if c.Reading {
-		if v := c.field(name, OmitEmpty); v != nil {
+		if v := c.findField(name, OmitEmpty); v != nil {
 			*text = []byte(v.text)
 		}
-	} else if c.begin(name, OmitEmpty, *text == nil) {
-		c.b = append(c.b, *text...)
+	} else if c.beginField(name, OmitEmpty, *text == nil) {
+		c.out = append(c.out, *text...)
 	}
 }
 

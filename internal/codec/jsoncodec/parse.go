@@ -12,21 +12,21 @@ import (
 
 // These are the kinds of JSON values.
 const (
-	isNull   = 'n'
-	isBool   = 'b'
-	isNumber = '0'
-	isString = 's'
-	isArray  = 'a'
-	isObject = 'o'
+	kindNull   = 'n'
+	kindBool   = 'b'
+	kindNumber = '0'
+	kindString = 's'
+	kindArray  = 'a'
+	kindObject = 'o'
 )
 
 var kindNames = map[byte]string{
-	isNull:   "null",
-	isBool:   "true or false",
-	isNumber: "a number",
-	isString: "a text",
-	isArray:  "an array",
-	isObject: "an object",
+	kindNull:   "null",
+	kindBool:   "true or false",
+	kindNumber: "a number",
+	kindString: "a text",
+	kindArray:  "an array",
+	kindObject: "an object",
 }
 
 // value is a parsed JSON value. Its strings may share memory with the whole JSON text, so callers must clone the
@@ -43,7 +43,7 @@ type value struct {
 type parser struct {
 	rules Rules
 	src   string
-	at    int
+	pos   int
 	depth int
 	// keys and items are stacks for the arrays and objects that are still open. When one is closed, it gets a slice of
 	// exactly the right size.
@@ -53,25 +53,25 @@ type parser struct {
 
 func parse(r Rules, src string) (value, error) {
 	p := &parser{rules: r, src: src}
-	v, err := p.value()
+	v, err := p.parseValue()
 	if err != nil {
-		return v, fmt.Errorf("at byte %d: %w", p.at, err)
+		return v, fmt.Errorf("at byte %d: %w", p.pos, err)
 	}
 
-	p.blank()
+	p.skipSpace()
 
-	if p.at < len(p.src) {
-		return v, fmt.Errorf("at byte %d: unexpected text after the value", p.at)
+	if p.pos < len(p.src) {
+		return v, fmt.Errorf("at byte %d: unexpected text after the value", p.pos)
 	}
 
 	return v, nil
 }
 
-func (p *parser) blank() {
-	for p.at < len(p.src) {
-		switch p.src[p.at] {
+func (p *parser) skipSpace() {
+	for p.pos < len(p.src) {
+		switch p.src[p.pos] {
 		case ' ', '\t', '\n', '\r':
-			p.at++
+			p.pos++
 		default:
 			return
 		}
@@ -79,51 +79,51 @@ func (p *parser) blank() {
 }
 
 // accept skips white space, and consumes the next byte if it is c. It returns whether it did.
-func (p *parser) got(c byte) bool {
-	p.blank()
-	if p.at < len(p.src) && p.src[p.at] == c {
-		p.at++
+func (p *parser) accept(c byte) bool {
+	p.skipSpace()
+	if p.pos < len(p.src) && p.src[p.pos] == c {
+		p.pos++
 		return true
 	}
 	return false
 }
 
-var errEnd = errors.New("the text ends in the middle of a value")
+var errUnexpectedEnd = errors.New("the text ends in the middle of a value")
 
-func (p *parser) value() (value, error) {
-	p.blank()
+func (p *parser) parseValue() (value, error) {
+	p.skipSpace()
 
-	if p.at >= len(p.src) {
-		return value{}, errEnd
+	if p.pos >= len(p.src) {
+		return value{}, errUnexpectedEnd
 	}
 
-	switch c := p.src[p.at]; {
+	switch c := p.src[p.pos]; {
 	case c == '{' || c == '[':
-		return p.nested(c)
+		return p.parseNested(c)
 	case c == '"':
-		s, err := p.str()
-		return value{kind: isString, text: s}, err
+		s, err := p.parseString()
+		return value{kind: kindString, text: s}, err
 	case c == '-' || (c >= '0' && c <= '9'):
-		return p.number()
+		return p.parseNumber()
 	}
 
 	for _, word := range []string{"null", "true", "false"} {
-		if end := p.at + len(word); end <= len(p.src) && p.src[p.at:end] == word {
-			p.at = end
+		if end := p.pos + len(word); end <= len(p.src) && p.src[p.pos:end] == word {
+			p.pos = end
 			if word == "null" {
-				return value{kind: isNull}, nil
+				return value{kind: kindNull}, nil
 			}
-			return value{kind: isBool, text: word}, nil
+			return value{kind: kindBool, text: word}, nil
 		}
 	}
 
-	return value{}, fmt.Errorf("no value begins with %q", p.src[p.at])
+	return value{}, fmt.Errorf("no value begins with %q", p.src[p.pos])
 }
 
 // parseNested parses an object or an array, and enforces the depth limit.
-func (p *parser) nested(open byte) (v value, err error) {
-	from := p.at
-	p.at++
+func (p *parser) parseNested(open byte) (v value, err error) {
+	from := p.pos
+	p.pos++
 
 	p.depth++
 	if p.depth > p.rules.MaxDepth {
@@ -131,84 +131,84 @@ func (p *parser) nested(open byte) (v value, err error) {
 	}
 
 	if open == '{' {
-		v, err = p.object()
+		v, err = p.parseObject()
 	} else {
-		v, err = p.array()
+		v, err = p.parseArray()
 	}
 
 	p.depth--
-	v.text = p.src[from:p.at]
+	v.text = p.src[from:p.pos]
 	return v, err
 }
 
-func (p *parser) array() (value, error) {
-	v := value{kind: isArray}
+func (p *parser) parseArray() (value, error) {
+	v := value{kind: kindArray}
 	first := len(p.items)
 
-	if p.got(']') {
+	if p.accept(']') {
 		return v, nil
 	}
 
 	for {
-		item, err := p.value()
+		item, err := p.parseValue()
 		if err != nil {
 			return v, err
 		}
 
 		p.items = append(p.items, item)
 
-		if p.got(']') {
+		if p.accept(']') {
 			v.items = slices.Clone(p.items[first:])
 			p.items = p.items[:first]
 			return v, nil
 		}
 
-		if !p.got(',') {
+		if !p.accept(',') {
 			return v, errors.New("a comma or ] is missing in an array")
 		}
 	}
 }
 
-func (p *parser) object() (value, error) {
-	v := value{kind: isObject}
+func (p *parser) parseObject() (value, error) {
+	v := value{kind: kindObject}
 	first := len(p.items)
 	firstKey := len(p.keys)
 
-	if p.got('}') {
+	if p.accept('}') {
 		return v, nil
 	}
 
 	var seen map[string]bool
 	for {
-		p.blank()
+		p.skipSpace()
 
-		if p.at >= len(p.src) || p.src[p.at] != '"' {
+		if p.pos >= len(p.src) || p.src[p.pos] != '"' {
 			return v, errors.New("a key is missing in an object")
 		}
 
-		key, err := p.str()
+		key, err := p.parseString()
 		if err != nil {
 			return v, err
 		}
 
-		if seen, err = unique(p.keys[firstKey:], seen, key); err != nil {
+		if seen, err = checkUniqueKey(p.keys[firstKey:], seen, key); err != nil {
 			return v, err
 		}
 
-		if !p.got(':') {
+		if !p.accept(':') {
 			return v, errors.New("a colon is missing after a key")
 		}
 
 		p.keys = append(p.keys, key)
 
-		item, err := p.value()
+		item, err := p.parseValue()
 		if err != nil {
 			return v, err
 		}
 
 		p.items = append(p.items, item)
 
-		if p.got('}') {
+		if p.accept('}') {
 			v.keys = slices.Clone(p.keys[firstKey:])
 			v.items = slices.Clone(p.items[first:])
 			p.keys = p.keys[:firstKey]
@@ -216,7 +216,7 @@ func (p *parser) object() (value, error) {
 			return v, nil
 		}
 
-		if !p.got(',') {
+		if !p.accept(',') {
 			return v, errors.New("a comma or } is missing in an object")
 		}
 	}
@@ -224,7 +224,7 @@ func (p *parser) object() (value, error) {
 
 // checkUniqueKey returns an error if key is among keys. For a large object, it builds and updates the set seen, which
 // it returns for the next call.
-func unique(keys []string, seen map[string]bool, key string) (map[string]bool, error) {
+func checkUniqueKey(keys []string, seen map[string]bool, key string) (map[string]bool, error) {
 	const small = 16
 	twice := false
 	if len(keys) < small {
@@ -250,29 +250,29 @@ func unique(keys []string, seen map[string]bool, key string) (map[string]bool, e
 	return seen, nil
 }
 
-func (p *parser) number() (value, error) {
-	from := p.at
+func (p *parser) parseNumber() (value, error) {
+	from := p.pos
 
-	for p.at < len(p.src) {
-		switch c := p.src[p.at]; {
+	for p.pos < len(p.src) {
+		switch c := p.src[p.pos]; {
 		case c >= '0' && c <= '9', c == '-', c == '+', c == '.', c == 'e', c == 'E':
-			p.at++
+			p.pos++
 			continue
 		}
 		break
 	}
 
-	text := p.src[from:p.at]
-	if _, err := strconv.ParseFloat(text, 64); err != nil || !wellFormed(text) {
+	text := p.src[from:p.pos]
+	if _, err := strconv.ParseFloat(text, 64); err != nil || !isJSONNumber(text) {
 		return value{}, fmt.Errorf("%q is not a number", text)
 	}
 
-	return value{kind: isNumber, text: text}, nil
+	return value{kind: kindNumber, text: text}, nil
 }
 
 // isJSONNumber reports whether a number that ParseFloat accepts is also valid JSON. JSON forbids leading zeros, and
 // needs a digit before and after the point.
-func wellFormed(s string) bool {
+func isJSONNumber(s string) bool {
 	if s[0] == '-' {
 		s = s[1:]
 	}
@@ -291,29 +291,29 @@ func wellFormed(s string) bool {
 }
 
 // parseString parses a string, starting at its opening quote.
-func (p *parser) str() (string, error) {
-	p.at++
-	from := p.at
-	for p.at < len(p.src) {
-		switch c := p.src[p.at]; {
+func (p *parser) parseString() (string, error) {
+	p.pos++
+	from := p.pos
+	for p.pos < len(p.src) {
+		switch c := p.src[p.pos]; {
 		case c == '"':
-			s := p.src[from:p.at]
-			p.at++
-			return p.checked(s)
+			s := p.src[from:p.pos]
+			p.pos++
+			return p.validateString(s)
 		case c == '\\':
-			return p.escaped(from)
+			return p.parseEscapedString(from)
 		case c < ' ':
 			return "", errors.New("a string contains a control character")
 		}
 
-		p.at++
+		p.pos++
 	}
 
-	return "", errEnd
+	return "", errUnexpectedEnd
 }
 
 // validateString returns s, or an error if s is not UTF-8 or contains a forbidden NUL.
-func (p *parser) checked(s string) (string, error) {
+func (p *parser) validateString(s string) (string, error) {
 	if !utf8.ValidString(s) {
 		return "", errors.New("a string is not UTF-8")
 	}
@@ -326,20 +326,20 @@ func (p *parser) checked(s string) (string, error) {
 
 // parseEscapedString parses the rest of a string, starting at its first backslash. from is the offset at which the
 // content of the string began.
-func (p *parser) escaped(from int) (string, error) {
-	b := append([]byte(nil), p.src[from:p.at]...)
-	for p.at < len(p.src) {
-		c := p.src[p.at]
-		p.at++
+func (p *parser) parseEscapedString(from int) (string, error) {
+	b := append([]byte(nil), p.src[from:p.pos]...)
+	for p.pos < len(p.src) {
+		c := p.src[p.pos]
+		p.pos++
 		switch {
 		case c == '"':
-			return p.checked(string(b))
+			return p.validateString(string(b))
 		case c < ' ':
 			return "", errors.New("a string contains a control character")
 		case c != '\\':
 			b = append(b, c)
 		default:
-			r, err := p.escape()
+			r, err := p.parseEscape()
 			if err != nil {
 				return "", err
 			}
@@ -347,16 +347,16 @@ func (p *parser) escaped(from int) (string, error) {
 		}
 	}
 
-	return "", errEnd
+	return "", errUnexpectedEnd
 }
 
-func (p *parser) escape() (rune, error) {
-	if p.at >= len(p.src) {
-		return 0, errEnd
+func (p *parser) parseEscape() (rune, error) {
+	if p.pos >= len(p.src) {
+		return 0, errUnexpectedEnd
 	}
 
-	c := p.src[p.at]
-	p.at++
+	c := p.src[p.pos]
+	p.pos++
 	switch c {
 	case '"', '\\', '/':
 		return rune(c), nil
@@ -371,22 +371,22 @@ func (p *parser) escape() (rune, error) {
 	case 't':
 		return '\t', nil
 	case 'u':
-		return p.unicode()
+		return p.parseUnicodeEscape()
 	}
 
 	return 0, fmt.Errorf("invalid escape \\%c", c)
 }
 
-func (p *parser) unicode() (rune, error) {
-	r, err := p.hex()
+func (p *parser) parseUnicodeEscape() (rune, error) {
+	r, err := p.parseHex4()
 	if err != nil || !utf16.IsSurrogate(r) {
 		return r, err
 	}
 
-	if p.at+2 <= len(p.src) && p.src[p.at] == '\\' && p.src[p.at+1] == 'u' {
-		p.at += 2
+	if p.pos+2 <= len(p.src) && p.src[p.pos] == '\\' && p.src[p.pos+1] == 'u' {
+		p.pos += 2
 
-		low, err := p.hex()
+		low, err := p.parseHex4()
 		if err != nil {
 			return 0, err
 		}
@@ -399,16 +399,16 @@ func (p *parser) unicode() (rune, error) {
 	return 0, errors.New("a string contains half a surrogate pair")
 }
 
-func (p *parser) hex() (rune, error) {
-	if p.at+4 > len(p.src) {
-		return 0, errEnd
+func (p *parser) parseHex4() (rune, error) {
+	if p.pos+4 > len(p.src) {
+		return 0, errUnexpectedEnd
 	}
 
-	n, err := strconv.ParseUint(p.src[p.at:p.at+4], 16, 32)
+	n, err := strconv.ParseUint(p.src[p.pos:p.pos+4], 16, 32)
 	if err != nil {
 		return 0, errors.New("\\u needs four hexadecimal digits")
 	}
 
-	p.at += 4
+	p.pos += 4
 	return rune(n), nil
 }

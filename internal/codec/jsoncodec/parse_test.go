@@ -64,7 +64,7 @@ func FuzzParse(f *testing.F) {
 		if err == nil && !json.Valid(data) {
 			t.Errorf("%q is read, and is no JSON", data)
 		}
-		if err == nil && v.kind == isObject && len(v.keys) != len(v.items) {
+		if err == nil && v.kind == kindObject && len(v.keys) != len(v.items) {
 			t.Error("keys and values of an object do not match")
 		}
 	})

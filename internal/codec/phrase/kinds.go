@@ -37,7 +37,7 @@ func (k Kinds) With(more Kinds) Kinds {
 // Longest is the maximum duration.
 const Longest = 366 * 24 * time.Hour
 
-const needDuration = "a duration is needed here, like 300ms, 40s or 5m, from 1ms to 366d"
+const expectedDuration = "a duration is needed here, like 300ms, 40s or 5m, from 1ms to 366d"
 
 // Standard contains the kinds path, text, word, duration and int.
 var Standard = Kinds{
@@ -62,7 +62,7 @@ var Standard = Kinds{
 		Read:     readString,
 		Write:    reflect.Value.String,
 	},
-	"duration": Compound(placeholder("DURATION", Of(needDuration, func(text string) (time.Duration, bool) {
+	"duration": Compound(withPlaceholder("DURATION", Of(expectedDuration, func(text string) (time.Duration, bool) {
 		d, err := scalar.Duration(text)
 		return max(d.Round(time.Millisecond), time.Millisecond), err == nil && d > 0 && d <= Longest
 	}, func(d time.Duration) string {
@@ -80,15 +80,15 @@ func readString(v reflect.Value, text string) bool {
 }
 
 // Number returns the kind for whole numbers from minimum to maximum, inclusive.
-func Number(minimum, limit int) Kind {
-	return placeholder("N", Of(i18n.Textf("a number from %d to %d is needed here",
-		minimum, limit), func(text string) (int, bool) {
+func Number(minimum, maximum int) Kind {
+	return withPlaceholder("N", Of(i18n.Textf("a number from %d to %d is needed here",
+		minimum, maximum), func(text string) (int, bool) {
 		n, err := strconv.Atoi(text)
-		return n, err == nil && n >= minimum && n <= limit
+		return n, err == nil && n >= minimum && n <= maximum
 	}, strconv.Itoa))
 }
 
-func placeholder(text string, k Kind) Kind {
+func withPlaceholder(text string, k Kind) Kind {
 	k.Placeholder = text
 	return k
 }
@@ -127,7 +127,7 @@ func Several[T any](
 }
 
 // defaultKindName returns the name of the kind that a field has if its form names none.
-func kindOf(f reflect.StructField) string {
+func defaultKindName(f reflect.StructField) string {
 	if f.Type.Kind() != reflect.String {
 		return strings.ToLower(f.Type.Name())
 	}

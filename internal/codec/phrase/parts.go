@@ -11,9 +11,9 @@ import (
 
 // phrase is one variant of a form, either with or without its optional argument.
 type phrase struct {
-	form  *Form
-	parts []part
-	words int
+	form         *Form
+	parts        []part
+	literalCount int
 }
 
 // part is a literal word or an argument in a phrase.
@@ -25,15 +25,15 @@ type part struct {
 	kind  Kind
 }
 
-func parse(f *Form, kinds Kinds, text string) phrase {
+func parsePhrase(f *Form, kinds Kinds, text string) phrase {
 	p := phrase{form: f}
 	for _, word := range strings.Fields(text) {
 		if argument, found := strings.CutPrefix(word, "{"); found {
-			p.parts = append(p.parts, argumentOf(f, kinds, strings.TrimSuffix(argument, "}")))
+			p.parts = append(p.parts, parseArgument(f, kinds, strings.TrimSuffix(argument, "}")))
 			continue
 		}
-		p.parts = append(p.parts, part{word: word, field: fixed})
-		p.words++
+		p.parts = append(p.parts, part{word: word, field: literalWord})
+		p.literalCount++
 	}
 
 	return p
@@ -41,14 +41,14 @@ func parse(f *Form, kinds Kinds, text string) phrase {
 
 // These values of part.field are not field indexes.
 const (
-	fixed = -1 // the part is a word
-	whole = -2 // the argument sets several fields
+	literalWord = -1 // the part is a word
+	wholeValue  = -2 // the argument sets several fields
 )
 
 // parseArgument parses the text between the braces of an argument. It panics if the field or the kind does not exist.
-func argumentOf(f *Form, kinds Kinds, text string) part {
+func parseArgument(f *Form, kinds Kinds, text string) part {
 	name, kind, _ := strings.Cut(text, ":")
-	a := part{word: strings.ToUpper(name), field: whole}
+	a := part{word: strings.ToUpper(name), field: wholeValue}
 	if name != "" {
 		field, known := reflect.TypeOf(f.Value).FieldByName(name)
 		if !known {
@@ -58,7 +58,7 @@ func argumentOf(f *Form, kinds Kinds, text string) part {
 		a.field = field.Index[0]
 
 		if kind == "" {
-			kind = kindOf(field)
+			kind = defaultKindName(field)
 		}
 	}
 
@@ -85,11 +85,11 @@ func (p *phrase) syntax() string {
 }
 
 // readFailure says why a text does not match one phrase. An empty message means that a literal word is missing.
-type failure struct {
-	at      int
+type readFailure struct {
+	offset  int
 	message i18n.Text
 	// inArgument is set if an argument is invalid, which implies that the words before it match.
-	argument bool
+	inArgument bool
 }
 
 // span is the part of a text that has not been read yet.
@@ -99,21 +99,21 @@ type span struct {
 }
 
 func (s *span) trim() {
-	for s.from < s.to && blank(s.text[s.from]) {
+	for s.from < s.to && isBlank(s.text[s.from]) {
 		s.from++
 	}
 
-	for s.to > s.from && blank(s.text[s.to-1]) {
+	for s.to > s.from && isBlank(s.text[s.to-1]) {
 		s.to--
 	}
 }
 
-func blank(c byte) bool { return c == ' ' || c == '\t' }
+func isBlank(c byte) bool { return c == ' ' || c == '\t' }
 
 func (s *span) rest() string { return s.text[s.from:s.to] }
 
 // takeFirstWord removes the first word from the span, and returns it with its offset.
-func (s *span) first() (word string, at int) {
+func (s *span) takeFirstWord() (word string, at int) {
 	n := strings.IndexAny(s.rest(), " \t")
 	if n < 0 {
 		n = s.to - s.from
@@ -128,7 +128,7 @@ func (s *span) first() (word string, at int) {
 }
 
 // takeLastWord removes the last word from the span, and returns it with its offset.
-func (s *span) last() (word string, at int) {
+func (s *span) takeLastWord() (word string, at int) {
 	n := strings.LastIndexAny(s.rest(), " \t") + 1
 	word = s.rest()[n:]
 	at = s.from + n
@@ -140,37 +140,37 @@ func (s *span) last() (word string, at int) {
 
 // read parses a text as this phrase, and returns the value. It first consumes literal words and arguments without
 // blanks from both ends, because the remaining arguments may contain blanks.
-func (p *phrase) read(text string) (any, *failure) {
+func (p *phrase) read(text string) (any, *readFailure) {
 	value := reflect.New(reflect.TypeOf(p.form.Value)).Elem()
 	value.Set(reflect.ValueOf(p.form.Value))
 	s := &span{text, 0, len(text)}
 	s.trim()
 
 	parts := p.parts
-	for len(parts) > 0 && parts[0].single() {
-		if invalid := parts[0].take(value, s, parts[0].fromStart(value, s)); invalid != nil {
+	for len(parts) > 0 && parts[0].isBlankFree() {
+		if invalid := parts[0].consume(value, s, parts[0].takerFromStart(value, s)); invalid != nil {
 			return nil, invalid
 		}
 		parts = parts[1:]
 	}
 
 	if len(parts) > 0 && !strings.HasPrefix(s.rest(), parts[0].kind.Start) {
-		return nil, &failure{s.from, parts[0].kind.Expected, true}
+		return nil, &readFailure{s.from, parts[0].kind.Expected, true}
 	}
 
-	for len(parts) > 0 && parts[len(parts)-1].single() {
-		if invalid := parts[len(parts)-1].take(value, s, fromEnd(parts, value, s)); invalid != nil {
+	for len(parts) > 0 && parts[len(parts)-1].isBlankFree() {
+		if invalid := parts[len(parts)-1].consume(value, s, takerFromEnd(parts, value, s)); invalid != nil {
 			return nil, invalid
 		}
 		parts = parts[:len(parts)-1]
 	}
 
-	if invalid := long(parts, value, s); invalid != nil {
+	if invalid := readLongArguments(parts, value, s); invalid != nil {
 		return nil, invalid
 	}
 
 	if s.from != s.to {
-		return nil, &failure{at: s.from, message: "nothing more is expected here"}
+		return nil, &readFailure{offset: s.from, message: "nothing more is expected here"}
 	}
 
 	return value.Interface(), nil
@@ -178,14 +178,14 @@ func (p *phrase) read(text string) (any, *failure) {
 
 // takerFromStart returns a function that removes the text of a part from the start of s. That text is one word, or the
 // longest valid text of a compound kind. Trying out texts overwrites the argument in value.
-func (a part) fromStart(value reflect.Value, s *span) func() (string, int) {
-	next := s.first
+func (a part) takerFromStart(value reflect.Value, s *span) func() (string, int) {
+	next := s.takeFirstWord
 	for rest, n := *s, 0; a.kind.Compound && rest.from < rest.to && n < scalar.MaxWords; n++ {
-		word, at := rest.first()
+		word, at := rest.takeFirstWord()
 		text := s.text[s.from : at+len(word)]
 		start := s.from
 		after := rest
-		if a.kind.Read(a.of(value), text) {
+		if a.kind.Read(a.destination(value), text) {
 			next = func() (string, int) {
 				*s = after
 				return text, start
@@ -199,14 +199,15 @@ func (a part) fromStart(value reflect.Value, s *span) func() (string, int) {
 // takerFromEnd is like takerFromStart, for the last of the parts and the end of s. A compound text extends back to the
 // literal word before it in the form. Without such a word, it is the shortest valid text, because the end of a path can
 // look like a duration.
-func fromEnd(parts []part, value reflect.Value, s *span) func() (string, int) {
+func takerFromEnd(parts []part, value reflect.Value, s *span) func() (string, int) {
 	a := parts[len(parts)-1]
 	before := parts[max(len(parts)-2, 0)]
 	for rest, n := *s, 0; a.kind.Compound && rest.from < rest.to && n < scalar.MaxWords; n++ {
-		_, at := rest.last()
+		_, at := rest.takeLastWord()
 		text := s.text[at:s.to]
 		ahead := rest
-		if word, _ := ahead.last(); (before.field != fixed || word == before.word) && a.kind.Read(a.of(value), text) {
+		if word, _ := ahead.takeLastWord(); (before.field != literalWord || word == before.word) &&
+			a.kind.Read(a.destination(value), text) {
 			return func() (string, int) {
 				*s = rest
 				return text, at
@@ -214,24 +215,24 @@ func fromEnd(parts []part, value reflect.Value, s *span) func() (string, int) {
 		}
 	}
 
-	return s.last
+	return s.takeLastWord
 }
 
 // readLongArguments reads arguments that may contain blanks, and that are separated by literal words. It splits at the
 // last occurrence of each such word.
-func long(parts []part, value reflect.Value, s *span) *failure {
+func readLongArguments(parts []part, value reflect.Value, s *span) *readFailure {
 	for len(parts) > 1 {
 		between := parts[len(parts)-2]
 		last := parts[len(parts)-1]
 
 		at := strings.LastIndex(s.rest(), " "+between.word+" ")
 		if at < 0 {
-			return &failure{at: s.from}
+			return &readFailure{offset: s.from}
 		}
 
 		right := &span{s.text, s.from + at + len(between.word) + 2, s.to}
 		right.trim()
-		if invalid := last.take(value, right, right.all); invalid != nil {
+		if invalid := last.consume(value, right, right.takeAll); invalid != nil {
 			return invalid
 		}
 
@@ -244,11 +245,11 @@ func long(parts []part, value reflect.Value, s *span) *failure {
 		return nil
 	}
 
-	return parts[0].take(value, s, s.all)
+	return parts[0].consume(value, s, s.takeAll)
 }
 
 // takeAll empties the span, and returns its text with its offset.
-func (s *span) all() (text string, at int) {
+func (s *span) takeAll() (text string, at int) {
 	text = s.rest()
 	at = s.from
 	s.from = s.to
@@ -256,30 +257,30 @@ func (s *span) all() (text string, at int) {
 }
 
 // isBlankFree reports whether a part is a literal word, or an argument whose kind does not allow arbitrary blanks.
-func (a part) single() bool { return a.field == fixed || !a.kind.Blanks }
+func (a part) isBlankFree() bool { return a.field == literalWord || !a.kind.Blanks }
 
 // consume gets the text of a part from next. It compares a literal word, or parses an argument into value.
-func (a part) take(value reflect.Value, s *span, next func() (string, int)) *failure {
+func (a part) consume(value reflect.Value, s *span, next func() (string, int)) *readFailure {
 	empty := s.from == s.to
 	text, at := next()
 
-	if a.field == fixed {
+	if a.field == literalWord {
 		if text != a.word {
-			return &failure{at: at}
+			return &readFailure{offset: at}
 		}
 		return nil
 	}
 
-	if empty || !a.kind.Read(a.of(value), text) {
-		return &failure{at, a.kind.Expected, true}
+	if empty || !a.kind.Read(a.destination(value), text) {
+		return &readFailure{at, a.kind.Expected, true}
 	}
 
 	return nil
 }
 
 // destination returns what an argument sets: a field of value, or all of value.
-func (a part) of(value reflect.Value) reflect.Value {
-	if a.field == whole {
+func (a part) destination(value reflect.Value) reflect.Value {
+	if a.field == wholeValue {
 		return value
 	}
 	return value.Field(a.field)
@@ -290,7 +291,7 @@ func (p *phrase) format() string {
 	words := make([]string, len(p.parts))
 	for i, a := range p.parts {
 		words[i] = "%s"
-		if a.field == fixed {
+		if a.field == literalWord {
 			words[i] = a.word
 		}
 	}
@@ -299,11 +300,11 @@ func (p *phrase) format() string {
 }
 
 // translationKey returns the format as it appears in the catalogue of translations.
-func (p *phrase) key() i18n.Text { return i18n.FromKey("[[phrase]]" + p.format()) }
+func (p *phrase) translationKey() i18n.Text { return i18n.FromKey("[[phrase]]" + p.format()) }
 
 // formatArguments returns the formatted arguments of a value. It returns false unless the phrase describes the whole
 // value.
-func (p *phrase) write(v reflect.Value) (args []any, ok bool) {
+func (p *phrase) formatArguments(v reflect.Value) (args []any, ok bool) {
 	if v.Type() != reflect.TypeOf(p.form.Value) {
 		return nil, false
 	}
@@ -311,18 +312,18 @@ func (p *phrase) write(v reflect.Value) (args []any, ok bool) {
 	rest := reflect.New(v.Type()).Elem()
 	rest.Set(v)
 	for _, a := range p.parts {
-		if a.field == fixed {
+		if a.field == literalWord {
 			continue
 		}
 
-		text := a.kind.Write(a.of(v))
+		text := a.kind.Write(a.destination(v))
 		if text == "" {
 			return nil, false
 		}
 
 		args = append(args, text)
 
-		if a.field == whole {
+		if a.field == wholeValue {
 			rest.SetZero()
 		} else {
 			rest.Field(a.field).SetZero()

@@ -44,11 +44,11 @@ func New(kinds Kinds, forms ...Form) *Table {
 		f := &forms[i]
 
 		text, optional, _ := strings.Cut(f.Text, "[")
-		short := parse(f, kinds, text)
+		short := parsePhrase(f, kinds, text)
 		f.syntax = short.syntax()
 		t.phrases = append(t.phrases, short)
 		if optional != "" {
-			long := parse(f, kinds, text+strings.TrimSuffix(optional, "]"))
+			long := parsePhrase(f, kinds, text+strings.TrimSuffix(optional, "]"))
 			f.syntax += " [" + strings.TrimPrefix(long.syntax(), f.syntax+" ") + "]"
 			t.phrases = append(t.phrases, long)
 		}
@@ -127,20 +127,20 @@ func (t *Table) Read(text string) (any, error) {
 
 	var best *phrase
 	var value any
-	var problems []failure
-	var near []string
+	var problems []readFailure
+	var candidates []string
 	for i := range t.phrases {
 		p := &t.phrases[i]
 		if p.form.WriteOnly || p.parts[0].word != verb {
 			continue
 		}
 
-		near = append(near, fmt.Sprintf("%q", p.form.syntax))
+		candidates = append(candidates, fmt.Sprintf("%q", p.form.syntax))
 		v, failed := p.read(text)
 		switch {
 		case failed != nil:
 			problems = append(problems, *failed)
-		case best == nil || p.words > best.words:
+		case best == nil || p.literalCount > best.literalCount:
 			best = p
 			value = v
 		}
@@ -150,27 +150,27 @@ func (t *Table) Read(text string) (any, error) {
 		return value, nil
 	}
 
-	return nil, explain(verb, text, problems, slices.Compact(near), t.Verbs())
+	return nil, bestMistake(verb, text, problems, slices.Compact(candidates), t.Verbs())
 }
 
 // bestMistake returns the mistake that lies furthest into the text. If it is unclear what the user meant, the mistake
 // lists the possible forms.
-func explain(verb, text string, problems []failure, near, verbs []string) *Mistake {
+func bestMistake(verb, text string, problems []readFailure, candidates, verbs []string) *Mistake {
 	if len(problems) == 0 {
 		at := len(text) - len(strings.TrimLeft(text, " \t"))
 		return &Mistake{at, i18n.Textf("%q is unknown: write %s", verb, strings.Join(verbs, ", ")), false}
 	}
 
-	last := slices.MaxFunc(problems, func(a, b failure) int { return cmp.Compare(a.at, b.at) }).at
+	last := slices.MaxFunc(problems, func(a, b readFailure) int { return cmp.Compare(a.offset, b.offset) }).offset
 	var arguments, all []i18n.Text
 	for _, w := range problems {
-		if w.at != last {
+		if w.offset != last {
 			continue
 		}
 
 		all = append(all, w.message)
 
-		if w.argument {
+		if w.inArgument {
 			arguments = append(arguments, w.message)
 		}
 	}
@@ -186,18 +186,19 @@ func explain(verb, text string, problems []failure, near, verbs []string) *Mista
 		}
 	}
 
-	if len(near) == 1 {
-		return &Mistake{last, i18n.Textf("[[advice]]write %s", near[0]), true}
+	if len(candidates) == 1 {
+		return &Mistake{last, i18n.Textf("[[advice]]write %s", candidates[0]), true}
 	}
 
 	return &Mistake{
-		last, i18n.Textf("[[advice]]write %s or %s", strings.Join(near[:len(near)-1], ", "), near[len(near)-1]), true,
+		last, i18n.Textf("[[advice]]write %s or %s",
+			strings.Join(candidates[:len(candidates)-1], ", "), candidates[len(candidates)-1]), true,
 	}
 }
 
 // Write returns the text of a value, and whether a form describes it.
 func (t *Table) Write(v any) (string, bool) {
-	if p, args := t.find(v); p != nil {
+	if p, args := t.findPhrase(v); p != nil {
 		return fmt.Sprintf(p.format(), args...), true
 	}
 	return "", false
@@ -206,18 +207,18 @@ func (t *Table) Write(v any) (string, bool) {
 // Text is like Write, but for display: the result can be translated, and is not meant for Read. It returns "" if no
 // form matches.
 func (t *Table) Text(v any) i18n.Text {
-	if p, args := t.find(v); p != nil {
-		return i18n.Textf(p.key(), args...)
+	if p, args := t.findPhrase(v); p != nil {
+		return i18n.Textf(p.translationKey(), args...)
 	}
 	return ""
 }
 
 // Formats returns the formats that Text uses for the types of the given values. Without values, it returns all formats.
-func (t *Table) Formats(of ...any) (formats []i18n.Text) {
+func (t *Table) Formats(values ...any) (formats []i18n.Text) {
 	for i := range t.phrases {
 		sameType := func(v any) bool { return reflect.TypeOf(v) == reflect.TypeOf(t.phrases[i].form.Value) }
-		if len(of) == 0 || slices.ContainsFunc(of, sameType) {
-			formats = append(formats, t.phrases[i].key())
+		if len(values) == 0 || slices.ContainsFunc(values, sameType) {
+			formats = append(formats, t.phrases[i].translationKey())
 		}
 	}
 	return formats
@@ -225,9 +226,9 @@ func (t *Table) Formats(of ...any) (formats []i18n.Text) {
 
 // findPhrase returns the first phrase that describes a value, with the formatted arguments. It returns nil if there is
 // none.
-func (t *Table) find(v any) (*phrase, []any) {
+func (t *Table) findPhrase(v any) (*phrase, []any) {
 	for i := range t.phrases {
-		if args, ok := t.phrases[i].write(reflect.ValueOf(v)); ok {
+		if args, ok := t.phrases[i].formatArguments(reflect.ValueOf(v)); ok {
 			return &t.phrases[i], args
 		}
 	}

@@ -28,7 +28,7 @@ func ParseAllow(text string) ([]netip.Prefix, error) {
 		}
 
 		if err != nil || !network.Addr().Is4() {
-			return nil, refusal(diag.Say("it must contain IPv4 addresses or networks such as 203.0.113.0/24, not %s",
+			return nil, reasonError(diag.Say("it must contain IPv4 addresses or networks such as 203.0.113.0/24, not %s",
 				strconv.Quote(item)))
 		}
 

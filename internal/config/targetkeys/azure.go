@@ -11,9 +11,9 @@ import (
 )
 
 var azure = Handler{
-	Name:  "iaas-azure",
-	Does:  "Machines of Microsoft Azure, by its Resource Manager.",
-	rules: azureRules,
+	Name:       "iaas-azure",
+	Does:       "Machines of Microsoft Azure, by its Resource Manager.",
+	checkRules: checkAzure,
 	Keys: []Key{
 		{
 			Name:     "azure.subscription.id",
@@ -68,7 +68,7 @@ var azure = Handler{
 		{
 			Name:    "azure.public.ip",
 			Example: "true",
-			Values:  yesNo,
+			Values:  boolValues,
 			Does: "Whether the machines get a public address. " +
 				"They always do without `azure.network`, and by default with `connect = ssh`.",
 		},
@@ -104,12 +104,17 @@ var azure = Handler{
 			Model: true,
 			Does:  typeText,
 		},
-		{Name: "azure.delete-volume-on-termination.<volume>", Default: "false", Values: yesNo, Does: keepText},
+		{
+			Name:    "azure.delete-volume-on-termination.<volume>",
+			Default: "false",
+			Values:  boolValues,
+			Does:    deleteVolumeText,
+		},
 	},
 }
 
 // azureClassicKeys pairs each key of the classic API with the keys that replace it.
-var azureClassic = [][2]string{
+var azureClassicKeys = [][2]string{
 	{"azure.key.store.file", "azure.tenant.id, azure.client.id, azure.client.secret"},
 	{"azure.key.store.password", "azure.client.secret"},
 	{"azure.create.cloud.service.template", "azure.resource.group"},
@@ -117,46 +122,47 @@ var azureClassic = [][2]string{
 }
 
 // azureReservedUsers lists the account names that Azure refuses (OSProfile.AdminUsername of armcompute).
-const azureReserved = `1 123 a actuser adm admin admin1 admin2 administrator aspnet backup console david guest john
+const azureReservedUsers = `1 123 a actuser adm admin admin1 admin2 administrator aspnet backup console david guest john
 	owner root server sql support support_388945a0 sys test test1 test2 test3 user user1 user2 user3 user4 user5`
 
-func azureRules(t *target) {
+func checkAzure(c *checker) {
 	const credentials, network, public = "azure.credentials", "azure.network", "azure.public.ip"
-	if !t.has(credentials) {
+	if !c.hasValue(credentials) {
 		reason := diag.Say("it is required, unless %s says where the account comes from", credentials)
-		t.require([]string{"azure.tenant.id", "azure.client.id", "azure.client.secret"}, reason, credentials)
+		c.requireKeys([]string{"azure.tenant.id", "azure.client.id", "azure.client.secret"}, reason, credentials)
 	}
 
 	// A subnet made by a recent version of the API reaches nothing outside by itself (Azure, "Default outbound
 	// access"), so an agent would not reach its broker.
-	if on, err := scalar.Bool(t.text(public)); err == nil && !on && !t.has(network) {
+	if on, err := scalar.Bool(c.value(public)); err == nil && !on && !c.hasValue(network) {
 		reason := diag.Say("it can only be false with %s: a network made for the application has no other way out",
 			network)
-		t.refuse(public, reason, network)
+		c.addInvalid(public, reason, network)
 	}
 
 	const user, image = "azure.admin.user", "azure.vm.template"
-	if name := t.text(user); slices.Contains(strings.Fields(azureReserved), strings.ToLower(name)) {
-		t.refuse(user, diag.Say("it must not be %s, which Azure reserves", strconv.Quote(name)))
+	if name := c.value(user); slices.Contains(strings.Fields(azureReservedUsers), strings.ToLower(name)) {
+		c.addInvalid(user, diag.Say("it must not be %s, which Azure reserves", strconv.Quote(name)))
 	}
 
-	if text := t.text(image); text != "" && !strings.HasPrefix(text, "/") && AzureImage(text) == nil {
-		t.refuse(image, diag.Say("it must be the id of an image, or publisher:offer:sku:version, not %s",
+	if text := c.value(image); text != "" && !strings.HasPrefix(text, "/") && AzureImage(text) == nil {
+		c.addInvalid(image, diag.Say("it must be the id of an image, or publisher:offer:sku:version, not %s",
 			strconv.Quote(text)))
 	}
 
 	const system = "azure.os-disk-size"
-	if n, _ := strconv.Atoi(t.text(system)); n > 4095 { // Azure, "Managed disks overview"
-		t.refuse(system, diag.Say("it must be at most 4095, the limit of Azure for a system disk"))
+	if n, _ := strconv.Atoi(c.value(system)); n > 4095 { // Azure, "Managed disks overview"
+		c.addInvalid(system, diag.Say("it must be at most 4095, the limit of Azure for a system disk"))
 	}
 
-	for _, classic := range azureClassic {
-		if _, there := t.properties[classic[0]]; there {
-			t.refuse(classic[0], diag.Say("it was for the classic API, which Azure has withdrawn; use %s", classic[1]))
+	for _, classic := range azureClassicKeys {
+		if _, there := c.properties[classic[0]]; there {
+			c.addInvalid(classic[0],
+				diag.Say("it was for the classic API, which Azure has withdrawn; use %s", classic[1]))
 		}
 	}
 
-	azureVolumeRules(t)
+	checkAzureVolumes(c)
 }
 
 // AzureImage splits publisher:offer:sku:version into its parts. It returns nil for any other text.
@@ -168,25 +174,25 @@ func AzureImage(text string) []string {
 }
 
 // checkAzureVolumes checks the keys of volumes, including the keys of volumes that are not in use.
-func azureVolumeRules(t *target) {
-	for _, key := range t.family("azure.volume-size.") {
-		text := strings.TrimSpace(t.properties[key])
+func checkAzureVolumes(c *checker) {
+	for _, key := range c.keysWithPrefix("azure.volume-size.") {
+		text := strings.TrimSpace(c.properties[key])
 		if n, err := strconv.Atoi(text); err != nil || n < 1 || n > 32767 { // Azure, "Managed disk types"
-			t.refuse(key, diag.Say("it must be a number of GB from 1 to 32767, not %s", strconv.Quote(text)))
+			c.addInvalid(key, diag.Say("it must be a number of GB from 1 to 32767, not %s", strconv.Quote(text)))
 		}
 	}
 
-	for _, key := range t.family("azure.delete-volume-on-termination.") {
-		_, err := parseBool(t.properties[key])
-		t.parsed(key, err)
+	for _, key := range c.keysWithPrefix("azure.delete-volume-on-termination.") {
+		_, err := parseBool(c.properties[key])
+		c.addParseError(key, err)
 	}
 
 	const list, name = "azure.use-block-storage", "azure.volume-name."
-	volumes := Items(t.text(list))
+	volumes := Items(c.value(list))
 	for i, id := range volumes {
 		for _, other := range volumes[:i] {
-			if own := t.properties[name+id]; id == other || (own != "" && own == t.properties[name+other]) {
-				t.refuse(list, diag.Say("it has two volumes with the name %s", strconv.Quote(cmp.Or(own, id))),
+			if own := c.properties[name+id]; id == other || (own != "" && own == c.properties[name+other]) {
+				c.addInvalid(list, diag.Say("it has two volumes with the name %s", strconv.Quote(cmp.Or(own, id))),
 					name+id, name+other)
 			}
 		}

@@ -18,50 +18,50 @@ const (
 // AgentReadsUserData reports whether the user data of a target are meant for an agent in the image, rather than for
 // cloud-init.
 func AgentReadsUserData(properties map[string]string) bool {
-	t := target{keys: Boot, properties: properties}
-	return t.is(keyFormat, "properties") || t.has(keyGuestUser)
+	c := checker{keys: Boot, properties: properties}
+	return c.isSetTo(keyFormat, "properties") || c.hasValue(keyGuestUser)
 }
 
 // BootMistakes returns a mistake for each key of Boot that is invalid or contradicts another key.
 func BootMistakes(properties map[string]string) []Mistake {
-	t := target{keys: Boot, properties: properties}
-	_, err := ParseAllow(t.text("allow"))
-	t.parsed("allow", err)
+	c := checker{keys: Boot, properties: properties}
+	_, err := ParseAllow(c.value("allow"))
+	c.addParseError("allow", err)
 
-	needsCloudInit := t.has(keyExtra) || t.is(keyInstall, "download")
+	needsCloudInit := c.hasValue(keyExtra) || c.isSetTo(keyInstall, "download")
 	switch {
-	case t.is(keyConnect, "ssh") && t.has(keyGuestUser):
-		t.refuse(keyGuestUser, withoutCloudInit(keyConnect+" = ssh"), keyConnect)
-	case t.is(keyConnect, "ssh") && t.is(keyFormat, "properties"):
-		t.refuse(keyFormat, withoutCloudInit(keyConnect+" = ssh"), keyConnect)
-	case t.is(keyConnect, "ssh") && t.is(keyInstall, "image"):
-		t.refuse(keyInstall,
+	case c.isSetTo(keyConnect, "ssh") && c.hasValue(keyGuestUser):
+		c.addInvalid(keyGuestUser, cloudInitConflict(keyConnect+" = ssh"), keyConnect)
+	case c.isSetTo(keyConnect, "ssh") && c.isSetTo(keyFormat, "properties"):
+		c.addInvalid(keyFormat, cloudInitConflict(keyConnect+" = ssh"), keyConnect)
+	case c.isSetTo(keyConnect, "ssh") && c.isSetTo(keyInstall, "image"):
+		c.addInvalid(keyInstall,
 			diag.Say("it cannot be image with connect = ssh: the manager copies its agent"), keyConnect)
-	case t.has(keyGuestUser) && t.has(keyFormat) && !t.is(keyFormat, "properties"):
-		t.refuse(keyGuestUser, withoutCloudInit(keyFormat+" = "+t.text(keyFormat)), keyFormat)
-	case t.has(keyGuestUser) && t.has(keyExtra):
-		t.refuse(keyGuestUser, withoutCloudInit(keyExtra), keyExtra)
-	case t.has(keyGuestUser) && needsCloudInit:
-		t.refuse(keyGuestUser, withoutCloudInit(keyInstall+" = download"), keyInstall)
-	case t.is(keyFormat, "multipart") && !t.has(keyExtra):
-		t.refuse(keyFormat, diag.Say("it is multipart, which needs a file in %s", keyExtra), keyExtra)
-	case t.is(keyFormat, "properties") && needsCloudInit:
+	case c.hasValue(keyGuestUser) && c.hasValue(keyFormat) && !c.isSetTo(keyFormat, "properties"):
+		c.addInvalid(keyGuestUser, cloudInitConflict(keyFormat+" = "+c.value(keyFormat)), keyFormat)
+	case c.hasValue(keyGuestUser) && c.hasValue(keyExtra):
+		c.addInvalid(keyGuestUser, cloudInitConflict(keyExtra), keyExtra)
+	case c.hasValue(keyGuestUser) && needsCloudInit:
+		c.addInvalid(keyGuestUser, cloudInitConflict(keyInstall+" = download"), keyInstall)
+	case c.isSetTo(keyFormat, "multipart") && !c.hasValue(keyExtra):
+		c.addInvalid(keyFormat, diag.Say("it is multipart, which needs a file in %s", keyExtra), keyExtra)
+	case c.isSetTo(keyFormat, "properties") && needsCloudInit:
 		reason := diag.Say("it is properties, so a machine runs nothing: it can neither use %s nor download its agent",
 			keyExtra)
-		t.refuse(keyFormat, reason, keyExtra, keyInstall)
+		c.addInvalid(keyFormat, reason, keyExtra, keyInstall)
 	}
 
-	return t.mistakes
+	return c.mistakes
 }
 
 // cloudInitConflict returns the reason for refusing a key that rules out cloud-init, although setting needs it.
-func withoutCloudInit(setting string) diag.Phrase {
+func cloudInitConflict(setting string) diag.Phrase {
 	return diag.Say("it is set for machines without cloud-init, but %s needs cloud-init", setting)
 }
 
 // isSetTo reports whether a key is explicitly set to a word, ignoring case. Its default does not count.
-func (t *target) is(key, word string) bool {
-	return strings.EqualFold(strings.TrimSpace(t.properties[key]), word)
+func (c *checker) isSetTo(key, word string) bool {
+	return strings.EqualFold(strings.TrimSpace(c.properties[key]), word)
 }
 
 // UserDataHeader returns the header by which cloud-init recognizes the type of a file, in lower case. It returns "" if

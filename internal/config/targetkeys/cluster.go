@@ -55,14 +55,14 @@ var Cluster = []Key{
 func (h Handler) IsCluster() bool { return h.Name == "kubernetes" || h.Name == "swarm" }
 
 // checkCluster checks the keys of Cluster.
-func clusterRules(t *target) {
-	if key := "engine.memory"; t.has(key) {
-		_, err := ParseMemory(t.text(key))
-		t.parsed(key, err)
+func checkCluster(c *checker) {
+	if key := "engine.memory"; c.hasValue(key) {
+		_, err := ParseMemory(c.value(key))
+		c.addParseError(key, err)
 	}
 
-	for _, key := range t.family("engine.label.rbc.") {
-		t.refuse(key, diag.Say("labels that begin with rbc. are reserved"))
+	for _, key := range c.keysWithPrefix("engine.label.rbc.") {
+		c.addInvalid(key, diag.Say("labels that begin with rbc. are reserved"))
 	}
 }
 
@@ -83,5 +83,5 @@ func ParseMemory(text string) (int64, error) {
 		return int64(n), nil
 	}
 
-	return 0, refusal(diag.Say("it must be a size from 32m, such as 512m or 2Gi, not %s", strconv.Quote(text)))
+	return 0, reasonError(diag.Say("it must be a size from 32m, such as 512m or 2Gi, not %s", strconv.Quote(text)))
 }

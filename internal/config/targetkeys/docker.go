@@ -11,9 +11,9 @@ import (
 )
 
 var docker = Handler{
-	Name:  "docker",
-	Does:  "Machines are containers of a Docker engine.",
-	rules: dockerRules,
+	Name:       "docker",
+	Does:       "Machines are containers of a Docker engine.",
+	checkRules: checkDocker,
 	Keys: slices.Concat(Machine, []Key{
 		{
 			Name:    "docker.endpoint",
@@ -40,7 +40,7 @@ var docker = Handler{
 			Name:    "docker.generate.image",
 			Default: "false",
 			Example: "true",
-			Values:  yesNo,
+			Values:  boolValues,
 			Does:    "Whether an image that the engine lacks is made of a small Debian instead of being pulled.",
 		},
 		{
@@ -161,53 +161,53 @@ func NamedTwice(other string) diag.Phrase {
 var (
 	// packageNamePattern matches a Debian package (Debian Policy 5.6.7) with an optional architecture, version or
 	// release, as apt accepts it.
-	packageName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9+.-]+(:[a-z0-9]+)?([=/][A-Za-z0-9.+:~-]+)?$`)
+	packageNamePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9+.-]+(:[a-z0-9]+)?([=/][A-Za-z0-9.+:~-]+)?$`)
 	// volumeNamePattern matches the names that engines accept for volumes. "/" and ":" have another meaning there.
-	dockerVolume = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9_.-]*$`)
+	volumeNamePattern = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9_.-]*$`)
 )
 
 // checkDocker checks the properties of a Docker target, except for the ports, which model.ParsePublishedPort parses.
-func dockerRules(t *target) {
+func checkDocker(c *checker) {
 	const run, env = "docker.option.run.", "docker.option.env."
 	const endpoint = "docker.endpoint"
-	if _, address, _ := strings.Cut(t.text(endpoint), "://"); t.has(endpoint) && address == "" {
+	if _, address, _ := strings.Cut(c.value(endpoint), "://"); c.hasValue(endpoint) && address == "" {
 		// This is only a warning, because DOCKER_HOST is tried next.
-		t.doubt(endpoint, diag.Say("it must start with unix://, tcp:// or ssh://"))
+		c.addDoubtful(endpoint, diag.Say("it must start with unix://, tcp:// or ssh://"))
 	}
 
-	machineRules(t)
+	checkMachine(c)
 
-	for _, key := range t.family(run) {
-		_, err := ParseOption(key[len(run):], t.properties[key])
-		t.parsed(key, err)
+	for _, key := range c.keysWithPrefix(run) {
+		_, err := ParseOption(key[len(run):], c.properties[key])
+		c.addParseError(key, err)
 	}
 
-	for _, key := range t.family(env) {
-		if strings.ContainsAny(key, "=\x00 ") || strings.Contains(t.properties[key], "\x00") {
-			t.refuse(key, diag.Say("it is not a valid environment variable"))
+	for _, key := range c.keysWithPrefix(env) {
+		if strings.ContainsAny(key, "=\x00 ") || strings.Contains(c.properties[key], "\x00") {
+			c.addInvalid(key, diag.Say("it is not a valid environment variable"))
 		}
 	}
 }
 
 // checkMachine checks the packages and volumes of a machine, and warns about keys that are set under both of their
 // names.
-func machineRules(t *target) {
+func checkMachine(c *checker) {
 	for _, key := range []string{"machine.packages", "docker.packages"} {
-		for _, name := range Items(t.text(key)) {
-			t.parsed(key, CheckPackage(name))
+		for _, name := range Items(c.value(key)) {
+			c.addParseError(key, CheckPackage(name))
 		}
 	}
 
 	for _, key := range []string{"machine.volumes", "docker.volumes"} {
-		for _, item := range Items(t.text(key)) {
+		for _, item := range Items(c.value(key)) {
 			_, _, err := ParseVolume(item)
-			t.parsed(key, err)
+			c.addParseError(key, err)
 		}
 	}
 
 	for _, name := range []string{"packages", "ports", "volumes"} {
-		if _, neutral := t.properties["machine."+name]; neutral && t.has("docker."+name) {
-			t.doubt("machine."+name, NamedTwice("docker."+name), "docker."+name)
+		if _, neutral := c.properties["machine."+name]; neutral && c.hasValue("docker."+name) {
+			c.addDoubtful("machine."+name, NamedTwice("docker."+name), "docker."+name)
 		}
 	}
 }
@@ -225,9 +225,9 @@ func VolumeNames(list string) (names []string) {
 // ParseVolume parses an item of machine.volumes.
 func ParseVolume(text string) (name, folder string, err error) {
 	name, folder, _ = strings.Cut(text, ":")
-	if !dockerVolume.MatchString(name) || !path.IsAbs(folder) || path.Clean(folder) != folder || folder == "/" ||
+	if !volumeNamePattern.MatchString(name) || !path.IsAbs(folder) || path.Clean(folder) != folder || folder == "/" ||
 		strings.ContainsAny(folder, ":,") {
-		return "", "", notOfForm("NAME:FOLDER", "data:/var/lib/mysql", text)
+		return "", "", syntaxError("NAME:FOLDER", "data:/var/lib/mysql", text)
 	}
 	return name, folder, nil
 }
@@ -235,17 +235,18 @@ func ParseVolume(text string) (name, folder string, err error) {
 // CheckPackage returns an error if an item of machine.packages is not a package name, because apt might take it for an
 // option.
 func CheckPackage(name string) error {
-	if packageName.MatchString(name) {
+	if packageNamePattern.MatchString(name) {
 		return nil
 	}
-	return refusal(diag.Say("it must contain names of Debian packages such as python3, not %s", strconv.Quote(name)))
+	return reasonError(diag.Say("it must contain names of Debian packages such as python3, not %s",
+		strconv.Quote(name)))
 }
 
 // ParseVolumeSize parses the size of a volume, in GB.
 func ParseVolumeSize(text string) (int, error) {
 	gb, err := strconv.Atoi(strings.TrimSpace(text))
 	if err != nil || gb < 1 {
-		return 0, notOfForm("GB", "20", text)
+		return 0, syntaxError("GB", "20", text)
 	}
 	return gb, nil
 }

@@ -10,9 +10,9 @@ import (
 )
 
 var ec2 = Handler{
-	Name:  "iaas-ec2",
-	Does:  "Machines of Amazon EC2.",
-	rules: ec2Rules,
+	Name:       "iaas-ec2",
+	Does:       "Machines of Amazon EC2.",
+	checkRules: checkEC2,
 	Keys: []Key{
 		{Name: "ec2.region", Example: "eu-west-1", Does: "The region, if the address of the service does not name it."},
 		{
@@ -107,13 +107,19 @@ var ec2 = Handler{
 			Does:    typeText,
 		},
 		{Name: "ec2.ebs-mount-point.<volume>", Default: "/dev/sdf", Model: true, Does: mountText},
-		{Name: "ec2.ebs-delete-on-termination.<volume>", Default: "false", Values: yesNo, Model: true, Does: keepText},
+		{
+			Name:    "ec2.ebs-delete-on-termination.<volume>",
+			Default: "false",
+			Values:  boolValues,
+			Model:   true,
+			Does:    deleteVolumeText,
+		},
 	},
 }
 
 var (
-	ec2Region = regexp.MustCompile(`\b[a-z]{2,4}(-[a-z]+)+-\d+\b`)
-	ec2Volume = regexp.MustCompile(`^[A-Za-z0-9_-]{1,32}$`)
+	ec2RegionPattern     = regexp.MustCompile(`\b[a-z]{2,4}(-[a-z]+)+-\d+\b`)
+	ec2VolumeNamePattern = regexp.MustCompile(`^[A-Za-z0-9_-]{1,32}$`)
 )
 
 // EC2Region returns the region in a value of ec2.endpoint, or "" if it names none.
@@ -121,7 +127,7 @@ func EC2Region(endpoint string) string {
 	if strings.HasSuffix("//"+strings.TrimSuffix(endpoint, "/"), "//ec2.amazonaws.com") {
 		return "us-east-1" // as Amazon's list of endpoints says
 	}
-	return ec2Region.FindString(endpoint)
+	return ec2RegionPattern.FindString(endpoint)
 }
 
 // EBSLimits returns the minimum and maximum size of a volume type, in GB (API reference of EC2, CreateVolume, Size).
@@ -142,40 +148,41 @@ func EBSLimits(kind string) (minimum, maximum int) {
 	return 1, 65536
 }
 
-func ec2Rules(t *target) {
+func checkEC2(c *checker) {
 	const endpoint, profile, list = "ec2.endpoint", "ec2.profile", "ec2.use-block-storage"
-	if t.has(endpoint) && EC2Region(t.text(endpoint)) == "" {
+	if c.hasValue(endpoint) && EC2Region(c.value(endpoint)) == "" {
 		reason := diag.Say("it is required, because the address of the service does not name the region")
-		t.require([]string{"ec2.region"}, reason, endpoint)
+		c.requireKeys([]string{"ec2.region"}, reason, endpoint)
 	}
 
-	if !t.has(endpoint) {
-		t.require([]string{"ec2.region"}, diag.Say("it is required, unless %s names the region", endpoint), endpoint)
+	if !c.hasValue(endpoint) {
+		c.requireKeys([]string{"ec2.region"},
+			diag.Say("it is required, unless %s names the region", endpoint), endpoint)
 	}
 
-	if !t.has(profile) {
+	if !c.hasValue(profile) {
 		reason := diag.Say("it is required, unless %s names a profile", profile)
-		t.require([]string{"ec2.access.key", "ec2.secret.key"}, reason, profile)
+		c.requireKeys([]string{"ec2.access.key", "ec2.secret.key"}, reason, profile)
 	}
 
 	const device, source, ends = "ec2.ebs-mount-point.", "ec2.ebs-snapshot-id.", "ec2.ebs-delete-on-termination."
-	volumes := Items(t.text(list))
+	volumes := Items(c.value(list))
 	for i, name := range volumes {
-		if !ec2Volume.MatchString(name) {
-			t.refuse(list, diag.Say("it must contain names of at most 32 letters, digits, - and _, not %s",
+		if !ec2VolumeNamePattern.MatchString(name) {
+			c.addInvalid(list, diag.Say("it must contain names of at most 32 letters, digits, - and _, not %s",
 				strconv.Quote(name)))
 		}
 
 		// The type check reports an invalid value.
-		deleted, _ := scalar.Bool(t.text(ends + name))
+		deleted, _ := scalar.Bool(c.value(ends + name))
 		for _, other := range volumes[:i] {
-			if at := t.text(device + name); at == t.text(device+other) {
-				t.refuse(device+name, diag.Say("it is %s, which the volume %s has", at, other), list, device+other)
+			if at := c.value(device + name); at == c.value(device+other) {
+				c.addInvalid(device+name, diag.Say("it is %s, which the volume %s has", at, other), list, device+other)
 			}
 
-			if from := t.text(source + name); from == t.text(source+other) &&
+			if from := c.value(source + name); from == c.value(source+other) &&
 				!deleted && !strings.HasPrefix(from, "snap-") {
-				t.refuse(source+name, diag.Say("it must differ from the one of the volume %s", other),
+				c.addInvalid(source+name, diag.Say("it must differ from the one of the volume %s", other),
 					list, source+other, ends+name)
 			}
 		}

@@ -10,10 +10,10 @@ import (
 )
 
 var embedded = Handler{
-	Name:  "embedded",
-	Alias: "ssh",
-	Does:  "Machines are hosts that exist already, with SSH and Debian.",
-	rules: embeddedRules,
+	Name:       "embedded",
+	Alias:      "ssh",
+	Does:       "Machines are hosts that exist already, with SSH and Debian.",
+	checkRules: checkEmbedded,
 	Keys: []Key{
 		{
 			Name:     "embedded.ip",
@@ -59,7 +59,7 @@ var embedded = Handler{
 		{
 			Name:    "embedded.install",
 			Default: "true",
-			Values:  yesNo,
+			Values:  boolValues,
 			Does:    "The agent is copied to the hosts and started there.",
 		},
 		{
@@ -111,7 +111,7 @@ var embedded = Handler{
 		{
 			Name:    "scp.disable.host.validation",
 			Default: "false",
-			Values:  yesNo,
+			Values:  boolValues,
 			Does:    "Accepts any host without checking its identity.",
 		},
 		{
@@ -128,51 +128,51 @@ var embedded = Handler{
 }
 
 // publicKeyPattern matches a line of a file such as ssh_host_ed25519_key.pub. The shortest key has 68 characters.
-var publicKey = regexp.MustCompile(`^[a-z0-9@.-]+ AAAA[A-Za-z0-9+/=]{64,}( |$)`)
+var publicKeyPattern = regexp.MustCompile(`^[a-z0-9@.-]+ AAAA[A-Za-z0-9+/=]{64,}( |$)`)
 
 // addressOrNamePattern matches IP addresses and host names without a port.
-var addressOrName = regexp.MustCompile(`^(\w[\w.-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$`)
+var addressOrNamePattern = regexp.MustCompile(`^(\w[\w.-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$`)
 
-func embeddedRules(t *target) {
+func checkEmbedded(c *checker) {
 	const list, labels, install = "embedded.ip", "embedded.labels", "embedded.install"
-	hosts, err := ParseHosts(t.text(list))
-	t.parsed(list, err)
-	if hosts != nil && !slices.ContainsFunc(hosts, func(h SSHHost) bool { return h.Serves(Items(t.text(labels))) }) {
-		t.doubt(labels, diag.Say("it fits no host of %s", list), list)
+	hosts, err := ParseHosts(c.value(list))
+	c.addParseError(list, err)
+	if hosts != nil && !slices.ContainsFunc(hosts, func(h SSHHost) bool { return h.Serves(Items(c.value(labels))) }) {
+		c.addDoubtful(labels, diag.Say("it fits no host of %s", list), list)
 	}
 
-	if on, err := scalar.Bool(t.text(install)); err == nil && !on {
-		t.refuse(install, diag.Say("it must be true: agents that are started by hand are not supported"))
+	if on, err := scalar.Bool(c.value(install)); err == nil && !on {
+		c.addInvalid(install, diag.Say("it must be true: agents that are started by hand are not supported"))
 	}
 
-	for _, key := range t.family("embedded.host.") {
-		isNamed := func(h SSHHost) bool { return h.IsNamed(t.text(key)) }
+	for _, key := range c.keysWithPrefix("embedded.host.") {
+		isNamed := func(h SSHHost) bool { return h.IsNamed(c.value(key)) }
 		switch {
 		case !strings.HasPrefix(key, "embedded.host./"):
-			t.refuse(key, diag.Say("it must follow the path of a machine, as in embedded.host./db"))
-		case hosts != nil && t.text(key) != "" && !slices.ContainsFunc(hosts, isNamed):
-			t.doubt(key, diag.Say("it fits no host of %s", list), list)
+			c.addInvalid(key, diag.Say("it must follow the path of a machine, as in embedded.host./db"))
+		case hosts != nil && c.value(key) != "" && !slices.ContainsFunc(hosts, isNamed):
+			c.addDoubtful(key, diag.Say("it fits no host of %s", list), list)
 		}
 	}
 
-	for _, key := range t.family("embedded.route.") {
-		if value := t.text(key); value != "" {
+	for _, key := range c.keysWithPrefix("embedded.route.") {
+		if value := c.value(key); value != "" {
 			_, err := ParseHost(value)
-			t.parsed(key, err)
+			c.addParseError(key, err)
 		}
 	}
 
-	for _, key := range t.family("embedded.address.") {
-		if value := t.text(key); value != "" && !addressOrName.MatchString(value) {
-			t.refuse(key, diag.Say("it must be an IP address or a host name"))
+	for _, key := range c.keysWithPrefix("embedded.address.") {
+		if value := c.value(key); value != "" && !addressOrNamePattern.MatchString(value) {
+			c.addInvalid(key, diag.Say("it must be an IP address or a host name"))
 		}
 	}
 
-	for _, key := range t.family("hostkey.") {
-		value := t.properties[key]
-		if whole := publicKey.MatchString(value); !whole &&
+	for _, key := range c.keysWithPrefix("hostkey.") {
+		value := c.properties[key]
+		if whole := publicKeyPattern.MatchString(value); !whole &&
 			!strings.HasPrefix(value, "SHA256:") && strings.Count(value, ":") != 15 {
-			t.refuse(key,
+			c.addInvalid(key,
 				diag.Say("it must be a fingerprint as ssh-keygen -l prints it: SHA256:…, or 16 pairs of digits"))
 		}
 	}

@@ -46,13 +46,13 @@ func (h SSHHost) Serves(labels []string) bool {
 }
 
 // bracketedIPv6Pattern matches the beginning of a host whose IPv6 address is in brackets.
-var bracketed = regexp.MustCompile(`^([^@,\[]*@)?\[[^\],:]*:[^\],:]*:[^\],]*\]`)
+var bracketedIPv6Pattern = regexp.MustCompile(`^([^@,\[]*@)?\[[^\],:]*:[^\],:]*:[^\],]*\]`)
 
 // ParseHosts parses a list such as "10.0.0.1, admin@db.example:2222[ssd,large]".
 func ParseHosts(text string) ([]SSHHost, error) {
 	var list []SSHHost
 	for rest := strings.TrimSpace(text); rest != ""; {
-		address := len(bracketed.FindString(rest))
+		address := len(bracketedIPv6Pattern.FindString(rest))
 		end := strings.IndexAny(rest[address:], ",[")
 		h := rest
 		after := ""
@@ -66,14 +66,14 @@ func ParseHosts(text string) ([]SSHHost, error) {
 		if inner, found := strings.CutPrefix(after, "["); found && h != "" {
 			names, tail, closed := strings.Cut(inner, "]")
 			if !closed {
-				return nil, refusal(diag.Say("it has labels without ] after %s", h))
+				return nil, reasonError(diag.Say("it has labels without ] after %s", h))
 			}
 			labels = Items(names)
 			after = strings.TrimSpace(tail)
 		}
 
 		if after != "" && after[0] != ',' {
-			return nil, refusal(diag.Say("it has %s where a comma is expected", strconv.Quote(after)))
+			return nil, reasonError(diag.Say("it has %s where a comma is expected", strconv.Quote(after)))
 		}
 
 		rest = strings.TrimSpace(strings.TrimPrefix(after, ","))
@@ -90,7 +90,7 @@ func ParseHosts(text string) ([]SSHHost, error) {
 		one.Labels = labels
 
 		if slices.ContainsFunc(list, func(o SSHHost) bool { return o.Address() == one.Address() }) {
-			return nil, refusal(diag.Say("it names %s twice", one.ID()))
+			return nil, reasonError(diag.Say("it names %s twice", one.ID()))
 		}
 
 		list = append(list, one)
@@ -109,7 +109,7 @@ func ParseHost(text string) (SSHHost, error) {
 
 	name, port, found := strings.Cut(h.Name, ":")
 	found = found && !strings.Contains(port, ":")
-	if address := bracketed.FindString(h.Name); strings.HasPrefix(address, "[") {
+	if address := bracketedIPv6Pattern.FindString(h.Name); strings.HasPrefix(address, "[") {
 		name = address[1 : len(address)-1]
 		port, found = strings.CutPrefix(h.Name[len(address):], ":")
 		if !found && port == "" {
@@ -120,7 +120,8 @@ func ParseHost(text string) (SSHHost, error) {
 	if found {
 		n, err := strconv.Atoi(port)
 		if err != nil || n < 1 || n > 65535 {
-			return h, refusal(diag.Say("it has the port %s, which is no number from 1 to 65535", strconv.Quote(port)))
+			return h, reasonError(diag.Say("it has the port %s, which is no number from 1 to 65535",
+				strconv.Quote(port)))
 		}
 		h.Name = name
 		h.Port = strconv.Itoa(n)
@@ -129,11 +130,11 @@ func ParseHost(text string) (SSHHost, error) {
 
 	bad := func(r rune) bool { return r <= ' ' || r == 0x7f || strings.ContainsRune("@[]/\\'\"", r) }
 	if h.Name == "" || strings.HasPrefix(h.Name, "-") || strings.ContainsFunc(h.Name+h.User, bad) {
-		return h, refusal(diag.Say("it has %s, which is no host", strconv.Quote(text)))
+		return h, reasonError(diag.Say("it has %s, which is no host", strconv.Quote(text)))
 	}
 
 	if strings.HasPrefix(text, "@") {
-		return h, refusal(diag.Say("it has an empty account before @"))
+		return h, reasonError(diag.Say("it has an empty account before @"))
 	}
 
 	return h, nil

@@ -14,9 +14,9 @@ const Kubeconfig = "kubernetes.kubeconfig"
 const ServiceType = "kubernetes.service"
 
 var kubernetes = Handler{
-	Name:  "kubernetes",
-	Does:  "Machines are pods of a Kubernetes cluster.",
-	rules: kubernetesRules,
+	Name:       "kubernetes",
+	Does:       "Machines are pods of a Kubernetes cluster.",
+	checkRules: checkKubernetes,
 	Keys: slices.Concat([]Key{
 		{
 			Name:    "kubernetes.context",
@@ -86,46 +86,48 @@ const (
 )
 
 var (
-	namespaceForm = lazyForm(dnsLabel)
-	objectForm    = lazyForm(dnsName)
-	labelForm     = lazyForm(`(` + dnsName + `/)?` + labelValue + `=(` + labelValue + `)?`)
+	namespacePattern  = lazyPattern(dnsLabel)
+	objectNamePattern = lazyPattern(dnsName)
+	labelPattern      = lazyPattern(`(` + dnsName + `/)?` + labelValue + `=(` + labelValue + `)?`)
 )
 
 // lazyPattern returns a function that compiles a pattern on first use, anchored at both ends.
-func lazyForm(pattern string) func() *regexp.Regexp {
+func lazyPattern(pattern string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^` + pattern + `$`) })
 }
 
-func kubernetesRules(t *target) {
-	clusterRules(t)
-	t.webAddress("kubernetes.server")
+func checkKubernetes(c *checker) {
+	checkCluster(c)
+	c.checkHTTPURL("kubernetes.server")
 
-	if key := "kubernetes.namespace"; t.has(key) && !namespaceForm().MatchString(t.text(key)) {
-		t.parsed(key, notOfForm("[a-z0-9-]", "my-shop", t.text(key)))
+	if key := "kubernetes.namespace"; c.hasValue(key) && !namespacePattern().MatchString(c.value(key)) {
+		c.addParseError(key, syntaxError("[a-z0-9-]", "my-shop", c.value(key)))
 	}
 
 	objects := []string{"kubernetes.storage-class", "kubernetes.manager.storage-class", "kubernetes.pull-secret"}
 	for _, key := range objects {
-		if slices.ContainsFunc(Items(t.text(key)), func(name string) bool { return !objectForm().MatchString(name) }) {
-			t.parsed(key, notOfForm("[a-z0-9.-]", "my-name", t.text(key)))
+		if slices.ContainsFunc(Items(c.value(key)),
+			func(name string) bool { return !objectNamePattern().MatchString(name) }) {
+			c.addParseError(key, syntaxError("[a-z0-9.-]", "my-name", c.value(key)))
 		}
 	}
 
-	for _, key := range t.family("engine.label.") {
-		if label := strings.TrimPrefix(key, "engine.label.") + "=" + t.text(key); !labelForm().MatchString(label) {
-			t.parsed(key, notOfForm("[A-Za-z0-9._-]", "team=my-shop", label))
+	for _, key := range c.keysWithPrefix("engine.label.") {
+		if label := strings.TrimPrefix(key, "engine.label.") + "=" + c.value(key); !labelPattern().MatchString(label) {
+			c.addParseError(key, syntaxError("[A-Za-z0-9._-]", "team=my-shop", label))
 		}
 	}
 
 	// The path must not be relative, because commands and managers run in different folders.
-	if file := t.text(Kubeconfig); file != "" && !strings.ContainsAny(file[:1], `/~\`) && !strings.Contains(file, ":") {
-		t.parsed(Kubeconfig, notOfForm("/PATH, ~/PATH", "~/.kube/production", file))
+	if file := c.value(Kubeconfig); file != "" &&
+		!strings.ContainsAny(file[:1], `/~\`) && !strings.Contains(file, ":") {
+		c.addParseError(Kubeconfig, syntaxError("/PATH, ~/PATH", "~/.kube/production", file))
 	}
 
-	_, err := ParseNodeSelector(t.text("engine.constraint"))
-	t.parsed("engine.constraint", err)
-	_, err = ParseMemory(t.text("kubernetes.manager.memory"))
-	t.parsed("kubernetes.manager.memory", err)
+	_, err := ParseNodeSelector(c.value("engine.constraint"))
+	c.addParseError("engine.constraint", err)
+	_, err = ParseMemory(c.value("kubernetes.manager.memory"))
+	c.addParseError("kubernetes.manager.memory", err)
 }
 
 // ParseNodeSelector parses the labels that a node of Kubernetes must have: LABEL=VALUE, separated by commas.
@@ -135,8 +137,8 @@ func ParseNodeSelector(text string) (map[string]string, error) {
 		name, value, found := strings.Cut(item, "=")
 		name = strings.TrimSpace(name)
 		value = strings.TrimSpace(strings.TrimPrefix(value, "="))
-		if !found || !labelForm().MatchString(name+"="+value) {
-			return nil, notOfForm("LABEL=VALUE", "disk=ssd", item)
+		if !found || !labelPattern().MatchString(name+"="+value) {
+			return nil, syntaxError("LABEL=VALUE", "disk=ssd", item)
 		}
 		labels[name] = value
 	}

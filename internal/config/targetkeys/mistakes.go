@@ -33,21 +33,21 @@ const (
 )
 
 // Text returns the reason in English, as a phrase that follows the name of the key.
-func (m Mistake) Text() string { return refusal(m.Reason).Error() }
+func (m Mistake) Text() string { return reasonError(m.Reason).Error() }
 
 // reasonError is the reason of a Mistake as an error.
-type refusal diag.Phrase
+type reasonError diag.Phrase
 
-func (r refusal) Error() string { return strings.TrimPrefix(diag.Phrase(r).String(), "it ") }
+func (r reasonError) Error() string { return strings.TrimPrefix(diag.Phrase(r).String(), "it ") }
 
 // Mistakes returns the mistakes in the properties of a target. It treats a reference such as ${env:NAME} as literal
 // text.
 func (h Handler) Mistakes(properties map[string]string) []Mistake {
-	t := target{keys: h.Keys, properties: properties}
-	if h.rules != nil {
-		h.rules(&t)
+	c := checker{keys: h.Keys, properties: properties}
+	if h.checkRules != nil {
+		h.checkRules(&c)
 	}
-	return t.mistakes
+	return c.mistakes
 }
 
 // Refusals yields each key for which a handler refuses the properties, with the reason.
@@ -63,60 +63,60 @@ func Refusals(handler string, properties map[string]string) iter.Seq2[string, st
 }
 
 // checker gives the rules of a handler access to the properties of a target, and collects their mistakes.
-type target struct {
+type checker struct {
 	keys       []Key
 	properties map[string]string
 	mistakes   []Mistake
 }
 
-func (t *target) has(key string) bool { return strings.TrimSpace(t.properties[key]) != "" }
+func (c *checker) hasValue(key string) bool { return strings.TrimSpace(c.properties[key]) != "" }
 
 // value returns the trimmed value of a key, or its default if it is empty.
-func (t *target) text(key string) string {
-	return cmp.Or(strings.TrimSpace(t.properties[key]), Default(t.keys, key))
+func (c *checker) value(key string) string {
+	return cmp.Or(strings.TrimSpace(c.properties[key]), Default(c.keys, key))
 }
 
 // keysWithPrefix returns the keys that consist of a prefix and a name, sorted.
-func (t *target) family(prefix string) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(t.properties)), func(key string) bool {
+func (c *checker) keysWithPrefix(prefix string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.properties)), func(key string) bool {
 		return key == prefix || !strings.HasPrefix(key, prefix)
 	})
 }
 
 // addInvalid records that the handler refuses the value of a key. otherKeys lists the other keys that the rule has
 // read.
-func (t *target) refuse(key string, reason diag.Phrase, with ...string) {
-	t.mistakes = append(t.mistakes, Mistake{key, reason, with, Invalid})
+func (c *checker) addInvalid(key string, reason diag.Phrase, otherKeys ...string) {
+	c.mistakes = append(c.mistakes, Mistake{key, reason, otherKeys, Invalid})
 }
 
 // addDoubtful records that the value of a key is accepted, but probably does not work.
-func (t *target) doubt(key string, reason diag.Phrase, with ...string) {
-	t.mistakes = append(t.mistakes, Mistake{key, reason, with, Doubtful})
+func (c *checker) addDoubtful(key string, reason diag.Phrase, otherKeys ...string) {
+	c.mistakes = append(c.mistakes, Mistake{key, reason, otherKeys, Doubtful})
 }
 
 // addParseError records the error of one of this package's parsers as a mistake of a key. It ignores nil and other
 // errors.
-func (t *target) parsed(key string, err error) {
-	if reason, invalid := err.(refusal); invalid {
-		t.refuse(key, diag.Phrase(reason))
+func (c *checker) addParseError(key string, err error) {
+	if reason, invalid := err.(reasonError); invalid {
+		c.addInvalid(key, diag.Phrase(reason))
 	}
 }
 
 // requireKeys records a mistake for each of the keys that has no value.
-func (t *target) require(keys []string, reason diag.Phrase, with ...string) {
+func (c *checker) requireKeys(keys []string, reason diag.Phrase, otherKeys ...string) {
 	for _, key := range keys {
-		if !t.has(key) {
-			t.mistakes = append(t.mistakes, Mistake{key, reason, with, Missing})
+		if !c.hasValue(key) {
+			c.mistakes = append(c.mistakes, Mistake{key, reason, otherKeys, Missing})
 		}
 	}
 }
 
 // checkHTTPURL records a mistake if a key is set to anything other than an HTTP or HTTPS URL.
-func (t *target) webAddress(key string, with ...string) {
-	u, err := url.Parse(t.text(key))
-	if t.has(key) && (err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http")) {
-		k, _ := Known(t.keys, key)
-		t.refuse(key, diag.Say("it must be an address such as %s", k.Example), with...)
+func (c *checker) checkHTTPURL(key string, otherKeys ...string) {
+	u, err := url.Parse(c.value(key))
+	if c.hasValue(key) && (err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http")) {
+		k, _ := Known(c.keys, key)
+		c.addInvalid(key, diag.Say("it must be an address such as %s", k.Example), otherKeys...)
 	}
 }
 

@@ -10,9 +10,9 @@ import (
 )
 
 var openStack = Handler{
-	Name:  "iaas-openstack",
-	Does:  "Machines of an OpenStack cloud.",
-	rules: openStackRules,
+	Name:       "iaas-openstack",
+	Does:       "Machines of an OpenStack cloud.",
+	checkRules: checkOpenStack,
 	Keys: []Key{
 		{Name: "openstack.cloud", Example: "cloud", Does: "A cloud of `clouds.yaml`, in place of an account."},
 		{
@@ -76,7 +76,7 @@ var openStack = Handler{
 		{
 			Name:    "openstack.floating-ip-allocate",
 			Example: "true",
-			Values:  yesNo,
+			Values:  boolValues,
 			Does:    "Whether addresses are allocated. By default they are with `connect = ssh` only.",
 		},
 		{
@@ -110,57 +110,57 @@ var openStack = Handler{
 		{
 			Name:    "openstack.delete-volume-on-termination.<volume>",
 			Default: "false",
-			Values:  yesNo,
+			Values:  boolValues,
 			Model:   true,
-			Does:    keepText,
+			Does:    deleteVolumeText,
 		},
 	},
 }
 
-func openStackRules(t *target) {
+func checkOpenStack(c *checker) {
 	const cloud, address, credential = "openstack.cloud", "openstack.keystone-url", "openstack.credential-id"
-	if !t.has(cloud) {
+	if !c.hasValue(cloud) {
 		needed := []string{address, "openstack.tenant-name", "openstack.user", "openstack.password"}
-		if t.has("openstack.project-id") {
+		if c.hasValue("openstack.project-id") {
 			needed = slices.Delete(needed, 1, 2)
 		}
 
-		if t.has(credential) {
+		if c.hasValue(credential) {
 			needed = []string{address, "openstack.credential-secret"}
 		}
 
-		t.require(needed, diag.Say("it is required without %s", cloud), cloud, credential)
-		t.webAddress(address, cloud)
+		c.requireKeys(needed, diag.Say("it is required without %s", cloud), cloud, credential)
+		c.checkHTTPURL(address, cloud)
 	}
 
-	ssh := strings.EqualFold(t.text("connect"), "ssh")
+	ssh := strings.EqualFold(c.value("connect"), "ssh")
 	if !ssh {
 		reason := diag.Say("it is required without %s", "connect = ssh")
-		t.require([]string{"openstack.security-group", "openstack.key-pair"}, reason, "connect")
+		c.requireKeys([]string{"openstack.security-group", "openstack.key-pair"}, reason, "connect")
 	}
 
 	const resolvers = "openstack.name-servers"
-	for _, item := range Items(t.text(resolvers)) {
+	for _, item := range Items(c.value(resolvers)) {
 		if a, err := netip.ParseAddr(item); err != nil || !a.Is4() {
-			t.refuse(resolvers, diag.Say("it must be an address such as %s", "192.0.2.53"))
+			c.addInvalid(resolvers, diag.Say("it must be an address such as %s", "192.0.2.53"))
 		}
 	}
 
 	const allocate, pool = "openstack.floating-ip-allocate", "openstack.floating-ip-pool"
-	if on, _ := scalar.Bool(t.text(allocate)); on && !ssh && !t.has(pool) {
-		t.refuse(allocate, diag.Say("it needs %s, the pool of the addresses", pool), pool)
+	if on, _ := scalar.Bool(c.value(allocate)); on && !ssh && !c.hasValue(pool) {
+		c.addInvalid(allocate, diag.Say("it needs %s, the pool of the addresses", pool), pool)
 	}
 
 	const list, name, device = "openstack.use-block-storage", "openstack.volume-name.", "openstack.volume-mount-point."
-	volumes := Items(t.text(list))
+	volumes := Items(c.value(list))
 	for i, id := range volumes {
 		for _, other := range volumes[:i] {
-			if value := t.text(name + id); value == t.text(name+other) {
-				t.refuse(name+id, diag.Say("it is the name of two volumes: %s", value), list, name+other)
+			if value := c.value(name + id); value == c.value(name+other) {
+				c.addInvalid(name+id, diag.Say("it is the name of two volumes: %s", value), list, name+other)
 			}
 
-			if value := t.text(device + id); value == t.text(device+other) {
-				t.refuse(device+id, diag.Say("it is the device of two volumes: %s", value), list, device+other)
+			if value := c.value(device + id); value == c.value(device+other) {
+				c.addInvalid(device+id, diag.Say("it is the device of two volumes: %s", value), list, device+other)
 			}
 		}
 	}

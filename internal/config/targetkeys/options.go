@@ -29,7 +29,7 @@ type (
 
 // containerOptions lists the fields of HostConfig in the API of the engine, grouped by their parser. A test in package
 // docker compares them with that type, which the checks cannot import.
-var options = []struct {
+var containerOptions = []struct {
 	names string
 	parse func(text string) (any, error)
 }{
@@ -59,7 +59,7 @@ var options = []struct {
 		"logconfig portbindings consolesize umask mounts blkioweight blkioweightdevice blkiodevicereadbps " +
 			"blkiodevicewritebps blkiodevicereadiops blkiodevicewriteiops devicerequests iomaximumiops " +
 			"iomaximumbandwidth",
-		func(string) (any, error) { return nil, refusal(diag.Say("it cannot be set with a text")) },
+		func(string) (any, error) { return nil, reasonError(diag.Say("it cannot be set with a text")) },
 	},
 }
 
@@ -69,23 +69,23 @@ func OptionName(name string) string { return strings.ToLower(strings.ReplaceAll(
 // ParseOption parses the value of docker.option.run.NAME, which has the syntax of docker run. The result is a string,
 // a bool, an int64, a map of strings, a RestartPolicy, or a slice of strings, addresses, Device or Ulimit.
 func ParseOption(name, text string) (any, error) {
-	for _, o := range options {
+	for _, o := range containerOptions {
 		if slices.Contains(strings.Fields(o.names), OptionName(name)) {
 			return o.parse(text)
 		}
 	}
-	return nil, refusal(diag.Say("it is not an option of a container"))
+	return nil, reasonError(diag.Say("it is not an option of a container"))
 }
 
 // syntaxError returns the error for a text that does not have the expected form.
-func notOfForm(form, example, text string) error {
-	return refusal(diag.Say("it must be %s such as %s, not %s", form, example, strconv.Quote(text)))
+func syntaxError(form, example, text string) error {
+	return reasonError(diag.Say("it must be %s such as %s, not %s", form, example, strconv.Quote(text)))
 }
 
 func parseBool(text string) (any, error) {
 	on, err := scalar.Bool(text)
 	if err != nil {
-		return nil, refusal(diag.Say("it must be true or false, not %s", strconv.Quote(text)))
+		return nil, reasonError(diag.Say("it must be true or false, not %s", strconv.Quote(text)))
 	}
 	return on, nil
 }
@@ -103,7 +103,7 @@ func parseSize(text string) (any, error) {
 
 	n, err := strconv.ParseInt(digits, 10, 64)
 	if err != nil || n<<shift>>shift != n {
-		return nil, refusal(diag.Say("it must be an integer such as 512m, not %s", strconv.Quote(text)))
+		return nil, reasonError(diag.Say("it must be an integer such as 512m, not %s", strconv.Quote(text)))
 	}
 
 	return n << shift, nil
@@ -114,7 +114,7 @@ func parsePairs(text string) (any, error) {
 	for _, item := range Items(text) {
 		name, value, found := strings.Cut(item, "=")
 		if !found {
-			return nil, refusal(diag.Say("it must be NAME=VALUE, separated by commas, not %s", strconv.Quote(item)))
+			return nil, reasonError(diag.Say("it must be NAME=VALUE, separated by commas, not %s", strconv.Quote(item)))
 		}
 		pairs[name] = value
 	}
@@ -131,7 +131,7 @@ func parseTmpfs(text string) (any, error) {
 			last = dir
 			folders[dir] = how
 		case last == "":
-			return nil, notOfForm("FOLDER[:OPTIONS]", "/run:size=64m", item)
+			return nil, syntaxError("FOLDER[:OPTIONS]", "/run:size=64m", item)
 		// The options of a folder are also separated by commas.
 		default:
 			folders[last] = strings.TrimPrefix(folders[last]+","+item, ",")
@@ -146,7 +146,7 @@ func parseDevices(text string) (any, error) {
 	for _, item := range Items(text) {
 		part := append(strings.Split(item, ":"), "", "")
 		if !strings.HasPrefix(item, "/") || len(part) > 5 {
-			return nil, notOfForm("DEVICE[:DEVICE-INSIDE[:rwm]]", "/dev/fuse", item)
+			return nil, syntaxError("DEVICE[:DEVICE-INSIDE[:rwm]]", "/dev/fuse", item)
 		}
 		list = append(list, Device{part[0], cmp.Or(part[1], part[0]), cmp.Or(part[2], "rwm")})
 	}
@@ -162,7 +162,7 @@ func parseUlimits(text string) (any, error) {
 		soft, softErr := strconv.ParseInt(first, 10, 64)
 		hard, hardErr := strconv.ParseInt(cmp.Or(second, first), 10, 64)
 		if name == "" || softErr != nil || hardErr != nil {
-			return nil, notOfForm("NAME=SOFT[:HARD]", "nofile=1024:2048", item)
+			return nil, syntaxError("NAME=SOFT[:HARD]", "nofile=1024:2048", item)
 		}
 		list = append(list, Ulimit{name, soft, hard})
 	}
@@ -175,7 +175,7 @@ func parseAddresses(text string) (any, error) {
 	for _, item := range Items(text) {
 		address, err := netip.ParseAddr(item)
 		if err != nil {
-			return nil, refusal(diag.Say("it must contain addresses such as 9.9.9.9, not %s", strconv.Quote(item)))
+			return nil, reasonError(diag.Say("it must contain addresses such as 9.9.9.9, not %s", strconv.Quote(item)))
 		}
 		list = append(list, address)
 	}
@@ -188,7 +188,7 @@ func parseRestartPolicy(text string) (any, error) {
 	n, err := strconv.Atoi(cmp.Or(times, "0"))
 	plain := n == 0 && slices.Contains([]string{"no", "always", "unless-stopped"}, name)
 	if err != nil || (!plain && name != "" && (name != "on-failure" || n < 0)) {
-		return nil, refusal(diag.Say("it must be no, always, unless-stopped or on-failure[:TIMES], not %s",
+		return nil, reasonError(diag.Say("it must be no, always, unless-stopped or on-failure[:TIMES], not %s",
 			strconv.Quote(text)))
 	}
 

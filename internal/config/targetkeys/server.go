@@ -14,10 +14,10 @@ var Server = slices.Concat([]Key{{
 	Name:    OneServer,
 	Default: "false",
 	Example: "true",
-	Values:  yesNo,
+	Values:  boolValues,
 	Does:    "`true`: the target provides one server, which runs the manager, and all machines as containers.",
 }, {
 	Name:    ServerDigest,
 	Example: "3f9a61c0",
 	Does:    "It stands for the target of a server in a cloud. `push` sets it for the manager there.",
-}}, serverProxy, serverBackup)
+}}, serverProxyKeys, serverBackupKeys)

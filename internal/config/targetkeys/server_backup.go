@@ -13,7 +13,7 @@ const (
 	BackupRegion    = "backup.region"
 )
 
-var serverBackup = []Key{
+var serverBackupKeys = []Key{
 	{
 		Name:    Backup,
 		Example: "sftp://USER@HOST/FOLDER",

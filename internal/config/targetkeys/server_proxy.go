@@ -14,7 +14,7 @@ const (
 	TrustedProxies = "trusted-proxies"
 )
 
-var serverProxy = []Key{
+var serverProxyKeys = []Key{
 	{
 		Name:    Domain,
 		Type:    Words,

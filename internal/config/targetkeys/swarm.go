@@ -10,9 +10,9 @@ import (
 )
 
 var swarm = Handler{
-	Name:  "swarm",
-	Does:  "Machines are services of a Docker Swarm.",
-	rules: swarmRules,
+	Name:       "swarm",
+	Does:       "Machines are services of a Docker Swarm.",
+	checkRules: checkSwarm,
 	Keys: slices.Concat([]Key{
 		{
 			Name:    "swarm.endpoint",
@@ -55,38 +55,38 @@ var swarm = Handler{
 	}, Cluster),
 }
 
-func swarmRules(t *target) {
-	clusterRules(t)
+func checkSwarm(c *checker) {
+	checkCluster(c)
 
-	for _, key := range append(t.family("swarm.node."), "swarm.endpoint") {
-		if t.has(key) && !engineAddress.MatchString(t.text(key)) {
-			t.refuse(key, diag.Say("it must be an address such as %s", "ssh://USER@HOST"))
+	for _, key := range append(c.keysWithPrefix("swarm.node."), "swarm.endpoint") {
+		if c.hasValue(key) && !engineAddressPattern.MatchString(c.value(key)) {
+			c.addInvalid(key, diag.Say("it must be an address such as %s", "ssh://USER@HOST"))
 		}
 	}
 
-	for _, item := range Items(t.text("engine.constraint")) {
+	for _, item := range Items(c.value("engine.constraint")) {
 		_, err := ParseConstraint(item)
-		t.parsed("engine.constraint", err)
+		c.addParseError("engine.constraint", err)
 	}
 
-	if key := "swarm.subnet"; t.has(key) {
-		if networks, err := ParseAllow(t.text(key)); err != nil || len(networks) != 1 ||
-			networks[0].String() != t.text(key) || networks[0].Bits() < 8 || networks[0].Bits() > 29 {
-			t.parsed(key, notOfForm("ADDRESS/BITS", "10.42.0.0/22", t.text(key)))
+	if key := "swarm.subnet"; c.hasValue(key) {
+		if networks, err := ParseAllow(c.value(key)); err != nil || len(networks) != 1 ||
+			networks[0].String() != c.value(key) || networks[0].Bits() < 8 || networks[0].Bits() > 29 {
+			c.addParseError(key, syntaxError("ADDRESS/BITS", "10.42.0.0/22", c.value(key)))
 		}
 	}
 
 	login := []string{"swarm.registry", "swarm.registry.user", "swarm.registry.password"}
-	if slices.ContainsFunc(login, t.has) {
-		t.require(login, diag.Say("it is needed to log in to the registry"))
+	if slices.ContainsFunc(login, c.hasValue) {
+		c.requireKeys(login, diag.Say("it is needed to log in to the registry"))
 	}
 
-	if key := "swarm.volume.option.device"; t.has(key) && !strings.Contains(t.text(key), "<volume>") {
-		t.refuse(key, diag.Say("it must contain %s to keep volumes apart", strconv.Quote("<volume>")))
+	if key := "swarm.volume.option.device"; c.hasValue(key) && !strings.Contains(c.value(key), "<volume>") {
+		c.addInvalid(key, diag.Say("it must contain %s to keep volumes apart", strconv.Quote("<volume>")))
 	}
 }
 
-var engineAddress = regexp.MustCompile(`^(unix|tcp|ssh|npipe)://\S`)
+var engineAddressPattern = regexp.MustCompile(`^(unix|tcp|ssh|npipe)://\S`)
 
 // Constraint selects nodes of a swarm.
 type Constraint struct {
@@ -95,14 +95,14 @@ type Constraint struct {
 }
 
 // constraintPattern matches the constraints that SwarmKit's package manager/constraint accepts and understands.
-var constraint = regexp.MustCompile(`^(node\.(?:id|hostname|ip|role|platform\.(?:os|arch))|` +
+var constraintPattern = regexp.MustCompile(`^(node\.(?:id|hostname|ip|role|platform\.(?:os|arch))|` +
 	`(?:node|engine)\.labels\.[\w.-]+)\s*([=!])=\s*([\w\s:.*()?+\[\]\\^$|/-]+)$`)
 
 // ParseConstraint parses an item of engine.constraint of a swarm.
 func ParseConstraint(text string) (Constraint, error) {
-	m := constraint.FindStringSubmatch(strings.TrimSpace(text))
+	m := constraintPattern.FindStringSubmatch(strings.TrimSpace(text))
 	if m == nil {
-		return Constraint{}, notOfForm("ATTRIBUTE == VALUE", "node.labels.disk == ssd", text)
+		return Constraint{}, syntaxError("ATTRIBUTE == VALUE", "node.labels.disk == ssd", text)
 	}
 	return Constraint{Attribute: m[1], Equal: m[2] == "=", Value: m[3]}, nil
 }

@@ -18,9 +18,9 @@ type Handler struct {
 	// Missing is true if this version cannot create such machines.
 	Missing bool
 	// Refused is true if no future version will support such machines either. Does gives the reason.
-	Refused bool
-	Keys    []Key
-	rules   func(*target) // see Mistakes
+	Refused    bool
+	Keys       []Key
+	checkRules func(*checker) // see Mistakes
 }
 
 // Key describes a property of a target.
@@ -74,7 +74,7 @@ func (k Key) Prefix() (prefix string, open bool) {
 
 // TypeName returns the type for users, such as "boolean".
 func (k Key) TypeName() string {
-	if slices.Equal(k.Values, yesNo) {
+	if slices.Equal(k.Values, boolValues) {
 		return "boolean"
 	}
 
@@ -272,14 +272,14 @@ var Environment = append([]Key{
 		Name:    "protected",
 		Default: "false",
 		Example: "true",
-		Values:  yesNo,
+		Values:  boolValues,
 		Does:    "`true`: `destroy` and `down` refuse to remove the environment unless its name is given as a confirmation.",
 	},
 	{
 		Name:    "rollback",
 		Default: "false",
 		Example: "true",
-		Values:  yesNo,
+		Values:  boolValues,
 		Does:    "`true`: if a release fails, the manager rolls back to the last good one. `env add` writes this line.",
 	},
 	{
@@ -324,7 +324,7 @@ var Environment = append([]Key{
 		Name:    "manager.historical",
 		Default: "false",
 		Example: "true",
-		Values:  yesNo,
+		Values:  boolValues,
 		Does:    "`true`: the manager also serves the REST interface of the historical Roboconf.",
 	},
 }, Server...)
@@ -352,7 +352,7 @@ var Preferences = []Key{
 	{
 		Name:    "mail.smtp.starttls.enable",
 		Default: "true",
-		Values:  yesNo,
+		Values:  boolValues,
 		Does:    "Whether the connection is encrypted (STARTTLS). With `false`, everybody on the way can read it, the password too.",
 	},
 	{
@@ -361,7 +361,12 @@ var Preferences = []Key{
 		Example: "smtp.example.org",
 		Does:    "Servers whose certificate is not checked; `*` for all.",
 	},
-	{Name: "mail.smtp.auth", Default: "true", Values: yesNo, Does: "Whether `mail.user` and `mail.password` are used."},
+	{
+		Name:    "mail.smtp.auth",
+		Default: "true",
+		Values:  boolValues,
+		Does:    "Whether `mail.user` and `mail.password` are used.",
+	},
 	{Name: "mail.user", Example: "robo", Does: "The user at the server. Without it, no password is sent."},
 	{Name: "mail.password", Example: "mail", Secret: true, Does: "The password of that user."},
 	{
@@ -395,7 +400,7 @@ var Preferences = []Key{
 	{
 		Name:    "webhook.escape",
 		Default: "true",
-		Values:  yesNo,
+		Values:  boolValues,
 		Does:    "Whether ampersands and angle brackets are sent as HTML entities, as Slack demands.",
 	},
 	{
@@ -426,7 +431,7 @@ var Preferences = []Key{
 	{
 		Name:    "autonomic.strict.maximum.vm.number",
 		Default: "true",
-		Values:  yesNo,
+		Values:  boolValues,
 		Does:    "`false`: commands that began below that limit may exceed it.",
 	},
 }
@@ -450,16 +455,16 @@ func Known(list []Key, name string) (Key, bool) {
 	return Key{}, false
 }
 
-var yesNo = []string{"true", "false"}
+var boolValues = []string{"true", "false"}
 
 const (
-	userText     i18n.Text = "The account."
-	passwordText i18n.Text = "The password of the account."
-	volumesText  i18n.Text = "Names of volumes, separated by commas; each has keys of its own that end with its name."
-	keepText     i18n.Text = "Whether the volume is deleted with the machine."
-	mountText    i18n.Text = "The device that the volume becomes."
-	typeText     i18n.Text = "The kind of storage."
-	sizeText     i18n.Text = "The size of the volume, in GB."
+	userText         i18n.Text = "The account."
+	passwordText     i18n.Text = "The password of the account."
+	volumesText      i18n.Text = "Names of volumes, separated by commas; each has keys of its own that end with its name."
+	deleteVolumeText i18n.Text = "Whether the volume is deleted with the machine."
+	mountText        i18n.Text = "The device that the volume becomes."
+	typeText         i18n.Text = "The kind of storage."
+	sizeText         i18n.Text = "The size of the volume, in GB."
 )
 
 // Handlers lists all handlers, the most useful first.
@@ -475,7 +480,7 @@ var Handlers = []Handler{
 			{
 				Name:    "in-memory.execute-real-recipes",
 				Default: "false",
-				Values:  yesNo,
+				Values:  boolValues,
 				Does:    "Whether recipes really run; otherwise they are pretended.",
 			},
 			{
@@ -486,7 +491,7 @@ var Handlers = []Handler{
 			{
 				Name:    "in-memory.write-user-data",
 				Default: "false",
-				Values:  yesNo,
+				Values:  boolValues,
 				Does:    "Whether the agent gets its identity from a file.",
 			},
 		},

@@ -7,9 +7,9 @@ import (
 )
 
 var vSphere = Handler{
-	Name:  "iaas-vmware",
-	Does:  "Machines of VMware vSphere, cloned from a template.",
-	rules: vSphereRules,
+	Name:       "iaas-vmware",
+	Does:       "Machines of VMware vSphere, cloned from a template.",
+	checkRules: checkVSphere,
 	Keys: []Key{
 		{
 			Name:     "vmware.url",
@@ -22,7 +22,7 @@ var vSphere = Handler{
 		{
 			Name:    "vmware.ignorecert",
 			Default: "false",
-			Values:  yesNo,
+			Values:  boolValues,
 			Does:    "Accepts any certificate without checking it.",
 		},
 		{
@@ -54,7 +54,7 @@ var vSphere = Handler{
 		{
 			Name:    "vmware.linkedclone",
 			Default: "false",
-			Values:  yesNo,
+			Values:  boolValues,
 			Does:    "Shares the disks of the template's last snapshot instead of copying them.",
 		},
 		{
@@ -84,10 +84,10 @@ var vSphere = Handler{
 	},
 }
 
-func vSphereRules(t *target) {
+func checkVSphere(c *checker) {
 	const memory = "vmware.memory"
-	t.webAddress("vmware.url")
-	if n, _ := strconv.Atoi(t.text(memory)); n > 0 && n%4 != 0 { // API reference, VirtualMachineConfigSpec.memoryMB
-		t.refuse(memory, diag.Say("it must be a multiple of 4"))
+	c.checkHTTPURL("vmware.url")
+	if n, _ := strconv.Atoi(c.value(memory)); n > 0 && n%4 != 0 { // API reference, VirtualMachineConfigSpec.memoryMB
+		c.addInvalid(memory, diag.Say("it must be a multiple of 4"))
 	}
 }

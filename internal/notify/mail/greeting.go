@@ -27,7 +27,7 @@ func (s SMTP) greet(conn net.Conn) (*smtp.Client, error) {
 		conn = tls.Client(conn, config)
 	}
 
-	c, err := hello(conn, name)
+	c, err := sendHello(conn, name)
 	if err != nil || s.Encryption != StartTLS {
 		return c, err
 	}
@@ -40,11 +40,11 @@ func (s SMTP) greet(conn net.Conn) (*smtp.Client, error) {
 		return nil, fmt.Errorf("STARTTLS: %w", err)
 	}
 
-	return hello(conn, name)
+	return sendHello(conn, name)
 }
 
 // sendHello creates a client on a connection, and greets the server with name.
-func hello(conn net.Conn, name string) (*smtp.Client, error) {
+func sendHello(conn net.Conn, name string) (*smtp.Client, error) {
 	c := smtp.NewClient(conn)
 	if err := c.Hello(name); err != nil {
 		return nil, fmt.Errorf("greet it as %s: %w", name, err)
@@ -73,7 +73,7 @@ func clientName(configured, host, address string) string {
 // because it greets as localhost.
 func startTLS(conn net.Conn, config *tls.Config) (net.Conn, error) {
 	const longestReply = 4096
-	text := textproto.NewConn(readingFrom{conn, io.LimitReader(conn, longestReply)})
+	text := textproto.NewConn(connWithReader{conn, io.LimitReader(conn, longestReply)})
 	if err := text.PrintfLine("STARTTLS"); err != nil {
 		return nil, err
 	}
@@ -87,13 +87,15 @@ func startTLS(conn net.Conn, config *tls.Config) (net.Conn, error) {
 	encrypted := tls.Client(conn, config)
 
 	// A new client waits for a banner, which servers do not repeat.
-	return readingFrom{encrypted, io.MultiReader(strings.NewReader("220 ready\r\n"), encrypted)}, encrypted.Handshake()
+	return connWithReader{
+		encrypted, io.MultiReader(strings.NewReader("220 ready\r\n"), encrypted),
+	}, encrypted.Handshake()
 }
 
 // connWithReader is a connection that reads its input from a different reader.
-type readingFrom struct {
+type connWithReader struct {
 	net.Conn
 	input io.Reader
 }
 
-func (c readingFrom) Read(p []byte) (int, error) { return c.input.Read(p) }
+func (c connWithReader) Read(p []byte) (int, error) { return c.input.Read(p) }

@@ -323,7 +323,7 @@ func TestHeaderInjection(t *testing.T) {
 	m := message
 	m.Text = "Subject: a\rBcc: x@y.org\x00\nBcc: z@y.org"
 
-	written, err := m.write()
+	written, err := m.encode()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -350,7 +350,7 @@ func TestSubject(t *testing.T) {
 		"Subject: Done":                 {"Done", ""},
 		"Hello\nSubject: x":             {DefaultSubject, "Hello\nSubject: x"},
 	} {
-		if subject, body := (Message{Text: text}).parts(); subject != want[0] || body != want[1] {
+		if subject, body := (Message{Text: text}).splitSubject(); subject != want[0] || body != want[1] {
 			t.Errorf("%q: got %q and %q", text, subject, body)
 		}
 	}
@@ -387,7 +387,7 @@ func TestRefusals(t *testing.T) {
 	b := &mailbox{busy: map[string]int{"DATA": 1, "grey@b.org": 2, "full@b.org": 9}}
 	s := b.serve(t, Plain)
 	m := message
-	s.pause = time.Nanosecond
+	s.retryDelay = time.Nanosecond
 	m.To = []string{"nobody@b.org", "grey@b.org", "a@b.org", "full@b.org"}
 
 	err := s.Send(t.Context(), m)

@@ -51,7 +51,7 @@ type Folder struct{ Dir, Name string }
 
 // Send writes the file of a message.
 func (f Folder) Send(_ context.Context, m Message) error {
-	written, err := m.write()
+	written, err := m.encode()
 	if err != nil {
 		return err
 	}
@@ -81,8 +81,8 @@ type envelope struct {
 }
 
 // encode validates the addresses, and returns the message in the format of RFC 5322 with its envelope.
-func (m Message) write() (envelope, error) {
-	from, err := address(m.From)
+func (m Message) encode() (envelope, error) {
+	from, err := parseAddress(m.From)
 	if err != nil {
 		return envelope{}, fmt.Errorf("the sender: %w", err)
 	}
@@ -91,7 +91,7 @@ func (m Message) write() (envelope, error) {
 	var people []*mail.Address
 	seen := map[string]bool{}
 	for _, text := range m.To {
-		to, err := address(text)
+		to, err := parseAddress(text)
 		if err != nil {
 			return envelope{}, err
 		}
@@ -107,7 +107,7 @@ func (m Message) write() (envelope, error) {
 		return envelope{}, errors.New("the message has no recipient")
 	}
 
-	subject, text := m.parts()
+	subject, text := m.splitSubject()
 	var h letter.Header
 	h.SetDate(m.At)
 	h.SetAddressList("From", []*mail.Address{from})
@@ -129,7 +129,7 @@ func (m Message) write() (envelope, error) {
 }
 
 // splitSubject returns the subject, which is one line, and the text below it.
-func (m Message) parts() (subject, text string) {
+func (m Message) splitSubject() (subject, text string) {
 	first, rest, _ := strings.Cut(m.Text, "\n")
 	subject, ok := strings.CutPrefix(first, "Subject:")
 	if !ok {
@@ -148,7 +148,7 @@ func (m Message) parts() (subject, text string) {
 
 // parseAddress parses an address such as ops@example.org or Operators <ops@example.org>. It rejects characters that
 // could terminate the address in an SMTP command.
-func address(text string) (*mail.Address, error) {
+func parseAddress(text string) (*mail.Address, error) {
 	a, err := mail.ParseAddress(text)
 	if err != nil || strings.ContainsFunc(a.Address, func(r rune) bool {
 		return unicode.IsControl(r) || unicode.IsSpace(r) || strings.ContainsRune(`<>"\`, r)

@@ -42,7 +42,7 @@ type SMTP struct {
 	Timeout   time.Duration // for the whole delivery; 30 s when zero
 
 	// retryDelay is the wait before the second attempt, and doubles after that. Zero means 2 s.
-	pause time.Duration
+	retryDelay time.Duration
 }
 
 const maxAttempts = 4
@@ -60,14 +60,14 @@ type delivery struct {
 // Send passes a message to the server. A nil error means that the server has accepted it for all recipients. A refused
 // recipient does not stop the delivery to the others, and temporary failures are retried.
 func (s SMTP) Send(ctx context.Context, m Message) error {
-	written, err := m.write()
+	written, err := m.encode()
 	if err != nil {
 		return err
 	}
 
 	address := net.JoinHostPort(s.Host, s.Port)
 	d := &delivery{envelope: written}
-	if err := s.deliver(ctx, address, d); err != nil {
+	if err := s.deliverWithRetries(ctx, address, d); err != nil {
 		d.refusals = append(d.refusals, err.Error())
 	}
 
@@ -85,36 +85,36 @@ func (s SMTP) Send(ctx context.Context, m Message) error {
 }
 
 // deliverWithRetries makes attempts until one succeeds or fails permanently, or the attempts or the time run out.
-func (s SMTP) deliver(ctx context.Context, address string, d *delivery) error {
+func (s SMTP) deliverWithRetries(ctx context.Context, address string, d *delivery) error {
 	limit := cmp.Or(s.Timeout, 30*time.Second)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 
 	for attempt := 1; ; attempt++ {
-		err := s.attempt(ctx, address, d)
+		err := s.attemptDelivery(ctx, address, d)
 		switch {
 		case err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded):
 			return fmt.Errorf("it does not answer within %s", limit)
-		case !temporary(err):
+		case !isTemporary(err):
 			return err
 		case attempt == maxAttempts:
 			return fmt.Errorf("%w (%d attempts)", err, attempt)
 		}
 
-		if retry.Sleep(ctx, cmp.Or(s.pause, 2*time.Second)<<(attempt-1)) != nil {
+		if retry.Sleep(ctx, cmp.Or(s.retryDelay, 2*time.Second)<<(attempt-1)) != nil {
 			return err
 		}
 	}
 }
 
 // isTemporary reports whether the server has replied with 4xx, or has closed the connection as it does after 421.
-func temporary(err error) bool {
+func isTemporary(err error) bool {
 	reply, ok := errors.AsType[*smtp.SMTPError](err)
 	return (ok && reply.Temporary()) || errors.Is(err, io.EOF)
 }
 
 // attemptDelivery connects to the server once, logs in if necessary, and transfers the message.
-func (s SMTP) attempt(ctx context.Context, address string, d *delivery) error {
+func (s SMTP) attemptDelivery(ctx context.Context, address string, d *delivery) error {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return err

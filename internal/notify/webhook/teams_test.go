@@ -19,7 +19,7 @@ func TestOnlyWorkflowsGetACard(t *testing.T) {
 			}
 		}
 
-		body := Hook{URL: "https://" + host + "/key", Escape: true}.body(Message{Text: "a < b"})
+		body := Hook{URL: "https://" + host + "/key", Escape: true}.encodeBody(Message{Text: "a < b"})
 		if err := json.Unmarshal(body, &got); err != nil ||
 			got.Text != "a &lt; b" || (got.Attachments != nil) != card ||
 			(card && got.Attachments[0].Content.Body[0].Inlines[0].Text != "a < b") {

@@ -20,10 +20,10 @@ import (
 )
 
 const (
-	timeout        = 30 * time.Second // for all attempts together
-	attemptTimeout = 10 * time.Second
-	maxAttempts    = 4
-	maxText        = 16_000 // a text can contain a whole error page
+	deliveryTimeout = 30 * time.Second // for all attempts together
+	attemptTimeout  = 10 * time.Second
+	maxAttempts     = 4
+	maxTextBytes    = 16_000 // a text can contain a whole error page
 )
 
 // Hook is a receiver of messages. Its URL is a credential, so errors never contain any part of it.
@@ -47,7 +47,7 @@ type Message struct {
 
 // Send posts a message. It retries after the statuses 408, 429 and 5xx, and when there is no response.
 func (h Hook) Send(ctx context.Context, m Message) error {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, deliveryTimeout)
 	defer cancel()
 
 	end, _ := ctx.Deadline()
@@ -73,7 +73,8 @@ func (h Hook) Send(ctx context.Context, m Message) error {
 // post makes one attempt. It returns the delay before the next attempt, which is at least backoff, or 0 if a retry
 // cannot help.
 func (h Hook) post(ctx context.Context, m Message, backoff time.Duration) (time.Duration, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, strings.TrimSpace(h.URL), bytes.NewReader(h.body(m)))
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost,
+		strings.TrimSpace(h.URL), bytes.NewReader(h.encodeBody(m)))
 	if err != nil || (r.URL.Scheme != "https" && r.URL.Scheme != "http") || r.URL.Hostname() == "" {
 		return 0, errors.New("it is not a URL such as https://chat.example.org/hooks/KEY")
 	}
@@ -94,7 +95,7 @@ func (h Hook) post(ctx context.Context, m Message, backoff time.Duration) (time.
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return 0, errors.New("the certificate of the server is not valid on this host")
 	} else if err != nil {
-		return backoff, withoutAddress(err)
+		return backoff, errorWithoutURL(err)
 	}
 
 	// The body is not shown, because error pages repeat the URL.
@@ -116,25 +117,25 @@ func (h Hook) post(ctx context.Context, m Message, backoff time.Duration) (time.
 
 // encodeBody returns the JSON for a message. Most receivers get only the field text, because Google Chat rejects
 // unknown fields with 400.
-func (h Hook) body(m Message) []byte {
+func (h Hook) encodeBody(m Message) []byte {
 	text := m.Text
 	if h.Escape {
 		text = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(text)
 	}
 
-	fields := object{"text": shortened(text)}
+	fields := jsonObject{"text": truncateText(text)}
 	// The field text stays, because users have built workflows on it.
-	if h.isWorkflow() {
-		fields["type"], fields["attachments"] = "message", cards(shortened(m.Text))
+	if h.isTeamsWorkflow() {
+		fields["type"], fields["attachments"] = "message", teamsAttachments(truncateText(m.Text))
 	}
 
 	body, _ := json.Marshal(fields) // Strings always marshal.
 	return body
 }
 
-func shortened(text string) string {
-	if len(text) > maxText {
-		return strings.ToValidUTF8(text[:maxText], "") + "…"
+func truncateText(text string) string {
+	if len(text) > maxTextBytes {
+		return strings.ToValidUTF8(text[:maxTextBytes], "") + "…"
 	}
 	return text
 }
@@ -152,7 +153,7 @@ func retryAfter(value string) time.Duration {
 
 // errorWithoutURL returns the cause of a failed request without its URL. It also leaves out the host, which is the
 // secret part for some services.
-func withoutAddress(err error) error {
+func errorWithoutURL(err error) error {
 	if _, ok := errors.AsType[*net.DNSError](err); ok {
 		return errors.New("the name of the server cannot be resolved")
 	}

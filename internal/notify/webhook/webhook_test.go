@@ -38,7 +38,7 @@ func TestSend(t *testing.T) {
 	}{
 		{true, "<!channel> & \"é\"\n\x1b", "&lt;!channel&gt; &amp; \"é\"\n\x1b"},
 		{false, "a < b", "a < b"},
-		{false, strings.Repeat("€", maxText), strings.Repeat("€", maxText/3) + "…"},
+		{false, strings.Repeat("€", maxTextBytes), strings.Repeat("€", maxTextBytes/3) + "…"},
 	} {
 		h := Hook{URL: server.URL + "\n", Escape: c.escape}
 		if err := h.Send(t.Context(), Message{ID: "1", App: "my shop", Text: c.text}); err != nil {

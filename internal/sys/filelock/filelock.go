@@ -34,7 +34,7 @@ func (f *File) Close() error {
 // Open creates a file if necessary, and locks it until the result is closed. It writes the ID of this process into the
 // file. It does not wait: the error is ErrLocked if the file is already locked.
 func Open(path string) (*File, error) {
-	f, err := open(path)
+	f, err := openLocked(path)
 	if err != nil {
 		return nil, err
 	}

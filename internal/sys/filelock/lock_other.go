@@ -10,7 +10,7 @@ import (
 
 // openLocked recreates the file to lock it. That works because this system does not let other processes remove an open
 // file.
-func open(path string) (*os.File, error) {
+func openLocked(path string) (*os.File, error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, ErrLocked
 	}

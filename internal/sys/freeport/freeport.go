@@ -9,14 +9,14 @@ import (
 
 // The range stays below 32768, because Linux assigns the ports from there on to outgoing connections, and to listeners
 // that ask for any port (ip_local_port_range).
-const minPort, span = 20_000, 12_000
+const minPort, portCount = 20_000, 12_000
 
 // Listen listens on a random free TCP port of a host. The port is in a range that the system never assigns
 // automatically.
 func Listen(host string) (l net.Listener, err error) {
 	const tries = 50
 	for range tries {
-		if l, err = net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(minPort+rand.N(span)))); err == nil {
+		if l, err = net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(minPort+rand.N(portCount)))); err == nil {
 			break
 		}
 	}

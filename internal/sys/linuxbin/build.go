@@ -59,7 +59,7 @@ var ownSource = sync.OnceValue(func() (s Source) {
 // builtFile returns the path of a program that is built on demand, and whether that file belongs to this version. It
 // does if it has the same modification time as this program. The path stays the same after an upgrade, because
 // containers mount it.
-func (f Finder) built(p Program, processor string) (file string, current bool) {
+func (f Finder) builtFile(p Program, processor string) (file string, current bool) {
 	installation := sha256.Sum256([]byte(f.Own[0]))
 	file = filepath.Join(f.Store, fmt.Sprintf("built-%x", installation[:4]), "linux-"+processor, string(p))
 	self, selfErr := os.Stat(f.Own[0])
@@ -75,7 +75,7 @@ func (f Finder) build(ctx context.Context, p Program, processor string) (string,
 		return "", i18n.Errorf("the source code of roboconf is not on this host")
 	}
 
-	if _, known := machines[processor]; !known {
+	if _, known := elfMachines[processor]; !known {
 		return "", i18n.Errorf("that processor is not supported")
 	}
 
@@ -84,7 +84,7 @@ func (f Finder) build(ctx context.Context, p Program, processor string) (string,
 		return "", err
 	}
 
-	file, _ := f.built(p, processor)
+	file, _ := f.builtFile(p, processor)
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return "", err
 	}

@@ -90,11 +90,11 @@ func (f Finder) Agent(ctx context.Context, processor string) ([]string, error) {
 // FindUsual is like Find, for machines whose processor is unknown. It tries amd64 and the processor of this host, and
 // returns nil if either works.
 func (f Finder) FindUsual(ctx context.Context, programs ...Program) error {
-	_, usual := f.Find(ctx, "amd64", programs...)
-	if _, own := f.Find(ctx, runtime.GOARCH, programs...); own == nil {
+	_, amd64Err := f.Find(ctx, "amd64", programs...)
+	if _, hostErr := f.Find(ctx, runtime.GOARCH, programs...); hostErr == nil {
 		return nil
 	}
-	return usual
+	return amd64Err
 }
 
 // Installed returns a finder that never builds anything, so that it answers immediately.
@@ -124,7 +124,7 @@ func (f Finder) candidates(p Program, processor string) (files []string) {
 		system := "linux-" + processor
 		files = append(files, filepath.Join(bin, string(p)), filepath.Join(bin, string(p)+"-"+system),
 			filepath.Join(bin, "..", "lib", "roboconf", system, string(p)))
-		if file, current := f.built(p, processor); current {
+		if file, current := f.builtFile(p, processor); current {
 			files = append(files, file)
 		}
 	}
@@ -140,7 +140,7 @@ func (f Finder) candidates(p Program, processor string) (files []string) {
 var ErrDynamic = i18n.Errorf("it is dynamically linked, but containers may lack its libraries; " +
 	"build it with CGO_ENABLED=0, as make build does")
 
-var machines = map[string]elf.Machine{
+var elfMachines = map[string]elf.Machine{
 	"amd64": elf.EM_X86_64, "arm64": elf.EM_AARCH64, "arm": elf.EM_ARM, "386": elf.EM_386, "riscv64": elf.EM_RISCV,
 	"ppc64le": elf.EM_PPC64, "s390x": elf.EM_S390, "loong64": elf.EM_LOONGARCH,
 }
@@ -159,7 +159,7 @@ func Check(file, processor string) error {
 		return i18n.Errorf("%s is not a Linux program", file)
 	}
 
-	if wanted, known := machines[processor]; known && wanted != program.Machine {
+	if wanted, known := elfMachines[processor]; known && wanted != program.Machine {
 		return i18n.Errorf("%s is for another processor than %s", file, processor)
 	}
 

@@ -7,5 +7,5 @@ import "os/exec"
 // SSH_ASKPASS). The option BatchMode is not enough, because ssh does not pass it on for a jump host.
 func Set(cmd *exec.Cmd) {
 	cmd.Env = append(cmd.Environ(), "SSH_ASKPASS_REQUIRE=never", "SSH_ASKPASS=false")
-	cmd.SysProcAttr = ownSession()
+	cmd.SysProcAttr = newSessionAttr()
 }

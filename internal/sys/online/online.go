@@ -12,15 +12,15 @@ import (
 )
 
 var (
-	comment = regexp.MustCompile(`(?m)^\s*#.*`)
-	address = regexp.MustCompile(`\b(https?|socks5h?)://[^\s/'"<>;,|\\]+`)
+	commentPattern = regexp.MustCompile(`(?m)^\s*#.*`)
+	urlPattern     = regexp.MustCompile(`\b(https?|socks5h?)://[^\s/'"<>;,|\\]+`)
 )
 
 // Servers returns HOST:PORT for each URL in the given settings, sorted and without duplicates. It ignores comments.
 func Servers(settings ...string) (list []string) {
 	ports := map[string]string{"http": "80", "https": "443"}
 	for _, text := range settings {
-		for _, found := range address.FindAllString(comment.ReplaceAllString(text, ""), -1) {
+		for _, found := range urlPattern.FindAllString(commentPattern.ReplaceAllString(text, ""), -1) {
 			if u, err := url.Parse(found); err == nil && u.Hostname() != "" {
 				list = append(list, net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), ports[u.Scheme], "1080")))
 			}
@@ -31,11 +31,11 @@ func Servers(settings ...string) (list []string) {
 }
 
 // dialTimeout limits the wait in a network that drops packets.
-const patience = 3 * time.Second
+const dialTimeout = 3 * time.Second
 
 // Any reports whether any of the servers accepts a TCP connection. It sends no data.
 func Any(ctx context.Context, servers []string) bool {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 
 	answers := make(chan bool, len(servers))

@@ -16,19 +16,19 @@ import (
 // Mark is a number of 18 digits: 11 that identify a machine, then 7 that identify one of its services. 0 means no mark.
 type Mark uint64
 
-const services = 10_000_000 // more than the highest PID (proc_sys_kernel(5))
+const servicesPerMachine = 10_000_000 // more than the highest PID (proc_sys_kernel(5))
 
 // Machine returns the mark of the machine with the given ID. machine.sh of the embedded target computes the same value.
 func Machine(id string) Mark {
 	sum := sha256.Sum256([]byte(id))
-	return (1e10 + Mark(binary.BigEndian.Uint32(sum[:]))) * services
+	return (1e10 + Mark(binary.BigEndian.Uint32(sum[:]))) * servicesPerMachine
 }
 
 // Service returns the mark of a service on the machine of m. pid is the PID of the service's first process.
 func (m Mark) Service(pid int) Mark { return m.Machine() + Mark(pid) }
 
 // Machine returns the mark with its service digits set to zero.
-func (m Mark) Machine() Mark { return m - m%services }
+func (m Mark) Machine() Mark { return m - m%servicesPerMachine }
 
 // Of returns the mark of a process, or 0 if it has none.
 func Of(pid int) Mark {

@@ -8,7 +8,7 @@ import (
 
 // execFrench implements the script command "french PROGRAM ARGUMENT...". It is like exec, but the program must print
 // something, and nothing in English.
-func french(ts *testscript.TestScript, neg bool, args []string) {
+func execFrench(ts *testscript.TestScript, neg bool, args []string) {
 	if len(args) == 0 {
 		ts.Fatalf("usage: french PROGRAM ARGUMENT...")
 	}

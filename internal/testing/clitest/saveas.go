@@ -10,7 +10,7 @@ import (
 )
 
 // editorEncodings maps the name of a program to the way in which it changes a text when saving it.
-var habits = map[string]func(text string) []byte{
+var editorEncodings = map[string]func(text string) []byte{
 	// Older versions of Notepad call UTF-16 Unicode.
 	"notepad": func(text string) []byte {
 		data := binary.LittleEndian.AppendUint16(nil, 0xFEFF)
@@ -40,11 +40,11 @@ var habits = map[string]func(text string) []byte{
 
 // saveAs implements the script command "saveas PROGRAM FILE...". It rewrites files as that program would save them.
 func saveAs(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) < 2 || habits[args[0]] == nil {
+	if neg || len(args) < 2 || editorEncodings[args[0]] == nil {
 		ts.Fatalf("usage: saveas PROGRAM FILE...")
 	}
 
 	for _, file := range args[1:] {
-		ts.Check(os.WriteFile(ts.MkAbs(file), habits[args[0]](ts.ReadFile(file)), 0o644))
+		ts.Check(os.WriteFile(ts.MkAbs(file), editorEncodings[args[0]](ts.ReadFile(file)), 0o644))
 	}
 }

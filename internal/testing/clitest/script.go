@@ -28,7 +28,11 @@ func Scripts(t *testing.T, dir string, prepare func(*testscript.Env) error) test
 		RequireUniqueNames:  true,
 		UpdateScripts:       golden.Updating(),
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"capture": capture, "eventually": eventually, "printed": printed, "saveas": saveAs, "french": french,
+			"capture":    captureVariable,
+			"eventually": repeatUntilMatch,
+			"printed":    waitUntilPrinted,
+			"saveas":     saveAs,
+			"french":     execFrench,
 		},
 		Setup: func(e *testscript.Env) error {
 			own := e.T().(testing.TB)
@@ -64,7 +68,7 @@ func (t scriptTest) Fatalf(format string, args ...any) { t.script.Fatalf(format,
 
 // waitUntilPrinted implements the script command "printed PATTERN FILE". It waits until a background program has
 // written a match to the file. The file keeps all lines, so this also finds a state that only lasted a moment.
-func printed(ts *testscript.TestScript, neg bool, args []string) {
+func waitUntilPrinted(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
 		ts.Fatalf("usage: printed PATTERN FILE")
 	}
@@ -76,11 +80,11 @@ func printed(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 // exitCannotRun is the exit code of roboconf when it cannot run, for example because there is no such deployment.
-const exitUse = 2
+const exitCannotRun = 2
 
 // repeatUntilMatch implements the script command "eventually PATTERN PROGRAM ARGUMENTS". It runs a program repeatedly
 // until its output matches, so it only suits lasting states.
-func eventually(ts *testscript.TestScript, neg bool, args []string) {
+func repeatUntilMatch(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: eventually PATTERN PROGRAM ARGUMENTS")
 	}
@@ -90,7 +94,7 @@ func eventually(ts *testscript.TestScript, neg bool, args []string) {
 	last := filepath.Join(ts.Getenv("TMPDIR"), "last")
 	awaitMatch(ts, args[0], func() (string, error) {
 		exit, failed := errors.AsType[*exec.ExitError](ts.Exec("sh", quietly...))
-		if failed && exit.ExitCode() >= exitUse && len(ts.BackgroundCmds()) == 0 {
+		if failed && exit.ExitCode() >= exitCannotRun && len(ts.BackgroundCmds()) == 0 {
 			return "", fmt.Errorf("%s cannot run: %s", args[1], ts.ReadFile(last+".err"))
 		}
 		return ts.ReadFile(last + ".out"), nil
@@ -126,7 +130,7 @@ func isRunning(cmd *exec.Cmd) bool {
 
 // captureVariable implements the script command "capture NAME PATTERN". It sets a variable to the group that the
 // pattern captures in the output of the last program.
-func capture(ts *testscript.TestScript, neg bool, args []string) {
+func captureVariable(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
 		ts.Fatalf("usage: capture NAME PATTERN")
 	}

@@ -110,7 +110,7 @@ func (term Terminal) Quit() {
 
 // restoreCodes lists the escape codes that leave the alternate screen, show the cursor, and turn off mouse reporting
 // and bracketed paste.
-var restored = []string{"\x1b[?1049l", "\x1b[?25h", "\x1b[?1002l", "\x1b[?2004l"}
+var restoreCodes = []string{"\x1b[?1049l", "\x1b[?25h", "\x1b[?1002l", "\x1b[?2004l"}
 
 // IsRestored fails the test unless the program, which must have exited, left the terminal as it was before.
 func (term Terminal) IsRestored() {
@@ -122,7 +122,7 @@ func (term Terminal) IsRestored() {
 		t.Errorf("the cursor keeps another look, last bytes %q", raw[max(0, len(raw)-200):])
 	}
 
-	for _, code := range restored {
+	for _, code := range restoreCodes {
 		on := strings.Replace(code, "l", "h", 1)
 		if code == "\x1b[?25h" {
 			on = "\x1b[?25l"

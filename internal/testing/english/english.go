@@ -18,12 +18,12 @@ func Find(t testing.TB, shown string, foreign ...string) (phrases []string) {
 	t.Helper()
 
 	v := loadVocabulary(t)
-	shown = escapes.ReplaceAllString(shown, "")
+	shown = escapePattern.ReplaceAllString(shown, "")
 	for _, text := range foreign {
 		shown = regexp.MustCompile(`(^|\PL)`+regexp.QuoteMeta(text)+`($|\PL)`).ReplaceAllString(shown, "${1}_$2")
 	}
 
-	for _, cell := range borders.Split(shown, -1) {
+	for _, cell := range cellBorderPattern.Split(shown, -1) {
 		cell = strings.TrimSpace(cell)
 		isPart := func(text string) bool { return strings.Contains(text, strings.Trim(cell, "…")) }
 		if v.isEnglish(cell) && !slices.ContainsFunc(foreign, isPart) && !slices.Contains(phrases, cell) {
@@ -43,9 +43,9 @@ func Check(t testing.TB, shown string, foreign ...string) {
 }
 
 var (
-	escapes = regexp.MustCompile(`\x1b\[[0-9;?]*[a-zA-Z]`)
-	borders = regexp.MustCompile(`[\n\t\x{2500}-\x{259f}·]|  +`)
-	code    = regexp.MustCompile(strings.Join([]string{
+	escapePattern     = regexp.MustCompile(`\x1b\[[0-9;?]*[a-zA-Z]`)
+	cellBorderPattern = regexp.MustCompile(`[\n\t\x{2500}-\x{259f}·]|  +`)
+	codePattern       = regexp.MustCompile(strings.Join([]string{
 		"`[^`\n]*`", `«[^»]*»`, `"[^" ]*"`,
 		`\broboconf (do|fault|what-if|exec)\b[^,;]*`,
 		`\b(roboconf|docker|git|apt|systemctl)( [a-z-]+){1,2}`,
@@ -57,7 +57,7 @@ var (
 		`^(\d+ )?[\w.-]+: [^#]*\S;( *#|$)`,                                                          // a property of a model
 		`^(\d+ )?((at|after) \d\S*[smh]|expect) [^#]*`,                                              // a line of a scenario
 	}, "|"))
-	participle = regexp.MustCompile(`^[a-z]{3,}(ed|ing|ly)$`)
+	participlePattern = regexp.MustCompile(`^[a-z]{3,}(ed|ing|ly)$`)
 )
 
 // isEnglish reports whether a piece of a screen contains English words or a known English label.
@@ -67,11 +67,12 @@ func (v vocabulary) isEnglish(cell string) bool {
 	}
 
 	before := ""
-	for _, written := range words(code.ReplaceAllString(cell, " _ ")) {
+	for _, written := range splitWords(codePattern.ReplaceAllString(cell, " _ ")) {
 		word := strings.ToLower(written)
 		switch {
 		case v.frenchPairs[[2]string{before, word}] || (keywords[word] && !v.english[before]):
-		case grammar[word] && (len(word) > 2 || len(cell) > 2), participle.MatchString(written) && !v.french[word]:
+		case englishOnlyWords[word] && (len(word) > 2 || len(cell) > 2),
+			participlePattern.MatchString(written) && !v.french[word]:
 			return true
 		case v.english[word] && (v.english[before] || before == "a"):
 			return true
@@ -88,7 +89,7 @@ func (v vocabulary) isEnglish(cell string) bool {
 func isNumber(word string) bool { return word != "" && strings.Trim(word, "0123456789") == "" }
 
 // splitWords returns the words and numbers of a text. An empty string stands for punctuation, a path or an identifier.
-func words(text string) (found []string) {
+func splitWords(text string) (found []string) {
 	for field := range strings.FieldsSeq(text) {
 		word := strings.TrimRight(strings.TrimLeft(field, `("`), `.,;:!?)"`)
 		if !isNumber(word) && strings.ContainsFunc(word, func(r rune) bool { return !unicode.IsLetter(r) }) {

@@ -12,14 +12,14 @@ import (
 
 // englishOnlyWords contains the words that prove a text to be English, because they are neither French nor common
 // names.
-var grammar = set(`the is are was were be been has have had does did not no cannot can could must should would will may
+var englishOnlyWords = wordSet(`the is are was were be been has have had does did not no cannot can could must should would will may
 	of to with without from into than then that this these those there which what who when where while because and if
 	it its they their them you your yours we our in at by for each every any only already still yet again such too also
 	nothing something unknown invalid about after before between until since ago done wrote written found built kept`)
 
 // keywords contains words of the modeling language, and common names. They only count as English after another English
 // word.
-var keywords = set(`children extends facet facets exports imports external optional random target staging shared
+var keywords = wordSet(`children extends facet facets exports imports external optional random target staging shared
 	embedded binding rolling logging spring string packages balancer memcached`)
 
 // vocabulary contains the words of both languages, as derived from the catalogue of translations.
@@ -30,14 +30,14 @@ type vocabulary struct {
 }
 
 var (
-	loading sync.Once
-	loaded  vocabulary
+	loadOnce         sync.Once
+	cachedVocabulary vocabulary
 )
 
 func loadVocabulary(t testing.TB) vocabulary {
 	t.Helper()
 
-	loading.Do(func() {
+	loadOnce.Do(func() {
 		files, _ := filepath.Glob(filepath.Join(testenv.Path(t, "internal/locale/french"), "*.txt")) // a valid pattern
 		var catalogue strings.Builder
 		for _, file := range files {
@@ -48,18 +48,18 @@ func loadVocabulary(t testing.TB) vocabulary {
 			catalogue.Write(text)
 		}
 
-		loaded = newVocabulary(catalogue.String())
+		cachedVocabulary = newVocabulary(catalogue.String())
 	})
 
-	if len(loaded.english) == 0 {
+	if len(cachedVocabulary.english) == 0 {
 		t.Fatal("internal/locale/french could not be read")
 	}
 
-	return loaded
+	return cachedVocabulary
 }
 
 func newVocabulary(catalogue string) vocabulary {
-	v := vocabulary{english: set(""), french: set(""), labels: set(""), frenchPairs: map[[2]string]bool{}}
+	v := vocabulary{english: wordSet(""), french: wordSet(""), labels: wordSet(""), frenchPairs: map[[2]string]bool{}}
 
 	inEnglish := map[string]int{}
 	inFrench := map[string]int{}
@@ -75,12 +75,12 @@ func newVocabulary(catalogue string) vocabulary {
 		translations = append(translations, translation)
 		v.labels[original] = original != strings.ToLower(original) && !keywords[strings.ToLower(original)]
 
-		for _, word := range words(strings.ToLower(original)) {
+		for _, word := range splitWords(strings.ToLower(original)) {
 			inEnglish[word]++
 		}
 
 		before := ""
-		for _, word := range words(strings.ToLower(code.ReplaceAllString(translation, " _ "))) {
+		for _, word := range splitWords(strings.ToLower(codePattern.ReplaceAllString(translation, " _ "))) {
 			inFrench[word]++
 			v.frenchPairs[[2]string{before, word}] = before != ""
 			before = word
@@ -96,7 +96,7 @@ func newVocabulary(catalogue string) vocabulary {
 		v.english[word] = len(word) > 1 && !isNumber(word) && n > 8*inFrench[word]
 	}
 
-	for word := range set("a an as on or but me plus pose note change continue") {
+	for word := range wordSet("a an as on or but me plus pose note change continue") {
 		v.english[word] = false
 	}
 
@@ -107,7 +107,7 @@ func newVocabulary(catalogue string) vocabulary {
 	return v
 }
 
-func set(list string) map[string]bool {
+func wordSet(list string) map[string]bool {
 	members := map[string]bool{}
 	for word := range strings.FieldsSeq(list) {
 		members[word] = true

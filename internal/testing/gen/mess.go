@@ -36,7 +36,7 @@ func writeLine(b *strings.Builder, r *rand.Rand) {
 	case 2, 3:
 		b.WriteString("}" + pick(r, "", "", "", " # end", ";", " VM {", "}"))
 	case 4, 5:
-		b.WriteString(header(r))
+		b.WriteString(messyHeader(r))
 	case 6:
 		b.WriteString(pick(r, "import a.graph;", "import a.graph", "import ;", "import",
 			"IMPORT  b/c.graph ; # why", "import x; y", "import {", "import{"))
@@ -50,7 +50,7 @@ func writeLine(b *strings.Builder, r *rand.Rand) {
 	b.WriteString(pick(r, "\n", "\n", "\n", "\n", "\n", "\n", "\r\n", "\r\r\n", "  \n"))
 }
 
-func header(r *rand.Rand) string {
+func messyHeader(r *rand.Rand) string {
 	word := pick(r, "", "", "facet ", "facet\t", "FACET ", "facet", "instance of ",
 		"instance of ", "instance  of\t", "instanceof ", "Instance Of ", "inst\rance of ")
 	name := pick(r, "VM", "App", "a.b", "x y", "", "facet", "import", "instance of", "é", "-a")

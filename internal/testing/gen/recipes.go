@@ -7,7 +7,7 @@ import (
 
 // usesAllVariables is a script fragment that mentions every variable of a generated graph and reads its imports by
 // name, so that no variable is reported as unused.
-const speaking = "# $ip $port $path $size $zone\n# for i in 1 2; do eval echo $importLists; done"
+const usesAllVariables = "# $ip $port $path $size $zone\n# for i in 1 2; do eval echo $importLists; done"
 
 // WithRecipes returns a copy of the files with recipes added: scripts for the software, and a target definition for
 // each kind of machine.
@@ -25,11 +25,11 @@ func WithRecipes(files map[string]string) map[string]string {
 			// The prefix "Mac" identifies machines, even if a test shortens their names.
 			case !strings.HasPrefix(c, "Mac"):
 				for _, action := range []string{"start", "stop", "update"} {
-					out["graph/"+c+"/scripts/"+action+".sh"] = "#!/bin/sh\n" + speaking + "\n"
+					out["graph/"+c+"/scripts/"+action+".sh"] = "#!/bin/sh\n" + usesAllVariables + "\n"
 				}
 			default:
 				out["graph/"+c+"/target.properties"] = "id = " +
-					c + "\nname = " + c + "\nhandler = in-memory\n" + speaking + "\n"
+					c + "\nname = " + c + "\nhandler = in-memory\n" + usesAllVariables + "\n"
 			}
 		}
 	}

@@ -22,11 +22,11 @@ import (
 	"strings"
 )
 
-const module = "github.com/roboconf/workbench/"
+const modulePrefix = "github.com/roboconf/workbench/"
 
 // publicPackages lists the packages that programs outside of the module may use, as patterns for the go command.
 // docs/compatibility.md names them.
-var offered = []string{
+var publicPackages = []string{
 	"model/...",
 	"simulator", "simulator/fault", "simulator/profile", "simulator/property", "simulator/scenario", "simulator/trace",
 	"editor/compose", "editor/lsp",
@@ -34,7 +34,7 @@ var offered = []string{
 }
 
 // aliasPackage is a package that is not public, but keeps aliases of types that public packages mention.
-const aliasing = module + "runtime/manager"
+const aliasPackage = modulePrefix + "runtime/manager"
 
 func main() {
 	dir := "."
@@ -42,22 +42,22 @@ func main() {
 		dir = os.Args[1]
 	}
 
-	packages, err := load(dir, offered)
+	packages, err := loadPackages(dir, publicPackages)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "goapi:", err)
 		os.Exit(2)
 	}
 
-	for _, line := range exports(packages) {
+	for _, line := range listExports(packages) {
 		fmt.Println(line)
 	}
 }
 
 // loadPackages returns the types of the packages that match the patterns, as the go command compiles them in dir.
-func load(dir string, patterns []string) ([]*types.Package, error) {
+func loadPackages(dir string, patterns []string) ([]*types.Package, error) {
 	args := []string{"list", "-export", "-deps", "-json=ImportPath,Export,DepOnly"}
 	for _, pattern := range patterns {
-		args = append(args, module+pattern)
+		args = append(args, modulePrefix+pattern)
 	}
 
 	cmd := exec.Command("go", args...)
@@ -87,7 +87,7 @@ func load(dir string, patterns []string) ([]*types.Package, error) {
 
 		files[p.ImportPath] = p.Export
 
-		if !p.DepOnly || p.ImportPath == aliasing {
+		if !p.DepOnly || p.ImportPath == aliasPackage {
 			matched = append(matched, p.ImportPath)
 		}
 	}
@@ -110,40 +110,40 @@ func load(dir string, patterns []string) ([]*types.Package, error) {
 
 // listing collects the output lines for a set of packages.
 type listing struct {
-	lines []string
-	whole map[*types.Package]bool
+	lines    []string
+	isPublic map[*types.Package]bool
 	// referenced contains the types from other packages of the module that the public packages mention. They are listed
 	// too, because a program that uses a public package uses them.
-	used map[*types.TypeName]bool
+	referenced map[*types.TypeName]bool
 	// pending contains the referenced types that are not listed yet.
-	next []*types.TypeName
+	pending []*types.TypeName
 }
 
 // listExports returns the sorted lines for the packages, and for the types of other packages that they mention.
-func exports(packages []*types.Package) []string {
-	l := &listing{whole: map[*types.Package]bool{}, used: map[*types.TypeName]bool{}}
+func listExports(packages []*types.Package) []string {
+	l := &listing{isPublic: map[*types.Package]bool{}, referenced: map[*types.TypeName]bool{}}
 	for _, p := range packages {
-		l.whole[p] = p.Path() != aliasing
+		l.isPublic[p] = p.Path() != aliasPackage
 	}
 
 	for _, p := range packages {
 		for _, name := range p.Scope().Names() {
-			if l.whole[p] && token.IsExported(name) {
-				l.object(p.Scope().Lookup(name))
+			if l.isPublic[p] && token.IsExported(name) {
+				l.addObject(p.Scope().Lookup(name))
 			}
 		}
 	}
 
-	for len(l.next) > 0 {
-		t := l.next[0]
-		l.next = l.next[1:]
-		l.object(t)
-		l.valuesOf(t)
+	for len(l.pending) > 0 {
+		t := l.pending[0]
+		l.pending = l.pending[1:]
+		l.addObject(t)
+		l.addValuesOf(t)
 	}
 
 	for _, p := range packages {
-		if !l.whole[p] {
-			l.aliases(p)
+		if !l.isPublic[p] {
+			l.addAliases(p)
 		}
 	}
 
@@ -152,7 +152,7 @@ func exports(packages []*types.Package) []string {
 }
 
 // addAliases lists the aliases that a package has for listed types.
-func (l *listing) aliases(p *types.Package) {
+func (l *listing) addAliases(p *types.Package) {
 	for _, name := range p.Scope().Names() {
 		o, ok := p.Scope().Lookup(name).(*types.TypeName)
 		if !ok || !o.Exported() || !o.IsAlias() {
@@ -160,80 +160,80 @@ func (l *listing) aliases(p *types.Package) {
 		}
 
 		if named, ok := types.Unalias(o.Type()).(*types.Named); ok &&
-			(l.used[named.Obj()] || l.whole[named.Obj().Pkg()]) {
-			l.typeName(o)
+			(l.referenced[named.Obj()] || l.isPublic[named.Obj().Pkg()]) {
+			l.addType(o)
 		}
 	}
 }
 
-func (l *listing) add(in *types.Package, format string, args ...any) {
-	l.lines = append(l.lines, short(in.Path())+" "+fmt.Sprintf(format, args...))
+func (l *listing) addLine(in *types.Package, format string, args ...any) {
+	l.lines = append(l.lines, shortPath(in.Path())+" "+fmt.Sprintf(format, args...))
 }
 
-func (l *listing) object(o types.Object) {
+func (l *listing) addObject(o types.Object) {
 	switch o := o.(type) {
 	case *types.Const:
-		l.add(o.Pkg(), "const %s %s", o.Name(), l.text(o.Type()))
+		l.addLine(o.Pkg(), "const %s %s", o.Name(), l.formatType(o.Type()))
 	case *types.Var:
-		l.add(o.Pkg(), "var %s %s", o.Name(), l.text(o.Type()))
+		l.addLine(o.Pkg(), "var %s %s", o.Name(), l.formatType(o.Type()))
 	case *types.Func:
-		l.add(o.Pkg(), "func %s%s", o.Name(), l.signature(o))
+		l.addLine(o.Pkg(), "func %s%s", o.Name(), l.formatSignature(o))
 	case *types.TypeName:
-		l.typeName(o)
+		l.addType(o)
 	}
 }
 
 // addValuesOf lists what a program needs to create values of a referenced type. These are its constants and, for an
 // interface that only its own package can implement, the types that implement it.
-func (l *listing) valuesOf(t *types.TypeName) {
+func (l *listing) addValuesOf(t *types.TypeName) {
 	scope := t.Pkg().Scope()
 	for _, name := range scope.Names() {
 		switch o := scope.Lookup(name).(type) {
 		case *types.Const:
 			if o.Exported() && types.Identical(o.Type(), t.Type()) {
-				l.object(o)
+				l.addObject(o)
 			}
 		case *types.TypeName:
 			if i, ok := t.Type().Underlying().(*types.Interface); ok && o.Exported() &&
-				isClosed(i) && !types.IsInterface(o.Type()) && types.Implements(o.Type(), i) {
-				l.use(o)
+				isSealed(i) && !types.IsInterface(o.Type()) && types.Implements(o.Type(), i) {
+				l.markReferenced(o)
 			}
 		}
 	}
 }
 
 // addType lists what a program can use of a type: its kind, and its exported fields and methods.
-func (l *listing) typeName(o *types.TypeName) {
+func (l *listing) addType(o *types.TypeName) {
 	p := o.Pkg()
 	name := o.Name()
 
 	if o.IsAlias() {
-		l.add(p, "type %s = %s", name, l.text(types.Unalias(o.Type())))
+		l.addLine(p, "type %s = %s", name, l.formatType(types.Unalias(o.Type())))
 		return
 	}
 
 	named := o.Type().(*types.Named)
-	name += l.parameters(named)
+	name += l.formatTypeParams(named)
 
 	methods := types.NewMethodSet(types.NewPointer(named))
 	switch u := named.Underlying().(type) {
 	case *types.Struct:
-		l.add(p, "type %s struct", name)
+		l.addLine(p, "type %s struct", name)
 		for f := range u.Fields() {
 			if f.Exported() {
-				l.add(p, "field %s.%s %s", o.Name(), f.Name(), l.text(f.Type()))
+				l.addLine(p, "field %s.%s %s", o.Name(), f.Name(), l.formatType(f.Type()))
 			}
 		}
 	case *types.Interface:
 		methods = types.NewMethodSet(named)
-		l.add(p, "type %s interface { %s }", name, methodNames(u))
+		l.addLine(p, "type %s interface { %s }", name, methodNames(u))
 	default:
-		l.add(p, "type %s %s", name, l.text(u))
+		l.addLine(p, "type %s %s", name, l.formatType(u))
 	}
 
 	for m := range methods.Methods() {
 		if m.Obj().Exported() {
-			l.add(p, "method %s.%s%s", o.Name(), m.Obj().Name(), l.signature(m.Obj().(*types.Func)))
+			l.addLine(p, "method %s.%s%s", o.Name(), m.Obj().Name(), l.formatSignature(m.Obj().(*types.Func)))
 		}
 	}
 }
@@ -241,7 +241,7 @@ func (l *listing) typeName(o *types.TypeName) {
 // methodNames returns the method names for the line of an interface. They are part of that line, because an additional
 // method breaks the types that implement the interface in other programs.
 func methodNames(i *types.Interface) string {
-	if isClosed(i) {
+	if isSealed(i) {
 		return "unexported"
 	}
 
@@ -254,7 +254,7 @@ func methodNames(i *types.Interface) string {
 }
 
 // isSealed reports whether only the package of an interface can implement it.
-func isClosed(i *types.Interface) bool {
+func isSealed(i *types.Interface) bool {
 	for m := range i.Methods() {
 		if !m.Exported() {
 			return true
@@ -263,21 +263,21 @@ func isClosed(i *types.Interface) bool {
 	return false
 }
 
-func (l *listing) parameters(t *types.Named) string {
+func (l *listing) formatTypeParams(t *types.Named) string {
 	if t.TypeParams().Len() == 0 {
 		return ""
 	}
 
 	var all []string
 	for p := range t.TypeParams().TypeParams() {
-		all = append(all, p.Obj().Name()+" "+l.text(p.Constraint()))
+		all = append(all, p.Obj().Name()+" "+l.formatType(p.Constraint()))
 	}
 
 	return "[" + strings.Join(all, ", ") + "]"
 }
 
 // formatSignature formats the signature of a function without the names of its parameters, because they may change.
-func (l *listing) signature(f *types.Func) string {
+func (l *listing) formatSignature(f *types.Func) string {
 	unnamed := func(t *types.Tuple) *types.Tuple {
 		var vars []*types.Var
 		for v := range t.Variables() {
@@ -287,57 +287,58 @@ func (l *listing) signature(f *types.Func) string {
 	}
 
 	s := f.Signature()
-	return strings.TrimPrefix(l.text(types.NewSignatureType(nil, nil,
+	return strings.TrimPrefix(l.formatType(types.NewSignatureType(nil, nil,
 		nil, unnamed(s.Params()), unnamed(s.Results()), s.Variadic())), "func")
 }
 
 // formatType formats a type, and records the types of this module that it mentions.
-func (l *listing) text(t types.Type) string {
-	l.mention(t)
-	return types.TypeString(t, func(p *types.Package) string { return short(p.Path()) })
+func (l *listing) formatType(t types.Type) string {
+	l.recordMentionedTypes(t)
+	return types.TypeString(t, func(p *types.Package) string { return shortPath(p.Path()) })
 }
 
 // recordMentionedTypes calls markReferenced for each named type that occurs in t.
-func (l *listing) mention(t types.Type) {
+func (l *listing) recordMentionedTypes(t types.Type) {
 	switch t := t.(type) {
 	case *types.Alias:
-		l.mention(types.Unalias(t))
+		l.recordMentionedTypes(types.Unalias(t))
 
 	case *types.Named:
-		l.use(t.Obj())
+		l.markReferenced(t.Obj())
 		for a := range t.TypeArgs().Types() {
-			l.mention(a)
+			l.recordMentionedTypes(a)
 		}
 
 	case interface{ Elem() types.Type }: // pointer, slice, array, channel, map
-		l.mention(t.Elem())
+		l.recordMentionedTypes(t.Elem())
 		if m, ok := t.(*types.Map); ok {
-			l.mention(m.Key())
+			l.recordMentionedTypes(m.Key())
 		}
 
 	case *types.Signature:
-		l.mention(t.Params())
-		l.mention(t.Results())
+		l.recordMentionedTypes(t.Params())
+		l.recordMentionedTypes(t.Results())
 
 	case *types.Tuple:
 		for v := range t.Variables() {
-			l.mention(v.Type())
+			l.recordMentionedTypes(v.Type())
 		}
 
 	case *types.Struct:
 		for f := range t.Fields() {
-			l.mention(f.Type())
+			l.recordMentionedTypes(f.Type())
 		}
 	}
 }
 
 // markReferenced queues a type for listing, if it is an exported type of this module outside of the public packages.
-func (l *listing) use(t *types.TypeName) {
-	if p := t.Pkg(); p != nil && t.Exported() && strings.HasPrefix(p.Path(), module) && !l.whole[p] && !l.used[t] {
-		l.used[t] = true
-		l.next = append(l.next, t)
+func (l *listing) markReferenced(t *types.TypeName) {
+	if p := t.Pkg(); p != nil && t.Exported() &&
+		strings.HasPrefix(p.Path(), modulePrefix) && !l.isPublic[p] && !l.referenced[t] {
+		l.referenced[t] = true
+		l.pending = append(l.pending, t)
 	}
 }
 
 // shortPath returns the path of a package relative to the module, or the full path of a package outside of it.
-func short(path string) string { return strings.TrimPrefix(path, module) }
+func shortPath(path string) string { return strings.TrimPrefix(path, modulePrefix) }

@@ -63,7 +63,7 @@ func TestOfferedPackagesAreDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, pattern := range offered {
+	for _, pattern := range publicPackages {
 		if name := "`" + strings.TrimSuffix(pattern, "/...") + "`"; !strings.Contains(string(page), name) {
 			t.Errorf("docs/compatibility.md does not name %s", name)
 		}

@@ -22,12 +22,12 @@ func TestExportedNamesStay(t *testing.T) {
 		names = append(names, strings.Split(strings.TrimSpace(string(text)), "\n")...)
 	}
 
-	packages, err := load(root, offered)
+	packages, err := loadPackages(root, publicPackages)
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	for _, line := range missing(names, exports(packages)) {
+	for _, line := range missing(names, listExports(packages)) {
 		t.Errorf("gone or changed: %s\nKeep the old name in its package as a deprecated alias, with //go:fix inline.",
 			line)
 	}

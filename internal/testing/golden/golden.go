@@ -40,11 +40,12 @@ func compare(path string, got []byte, update bool) error {
 		return nil
 	}
 
-	return fmt.Errorf("%s differs from what the test produced (-update rewrites it)\n%s", path, difference(want, got))
+	return fmt.Errorf("%s differs from what the test produced (-update rewrites it)\n%s",
+		path, describeDifference(want, got))
 }
 
 // describeDifference returns a message with both versions of the first line that differs.
-func difference(want, got []byte) string {
+func describeDifference(want, got []byte) string {
 	w := bytes.Split(want, []byte("\n"))
 	g := bytes.Split(got, []byte("\n"))
 	line := 0

@@ -50,16 +50,16 @@ type Page struct {
 }
 
 var (
-	marker    = regexp.MustCompile(`^<!-- test: (.*) -->$`)
-	fileAbove = regexp.MustCompile("`([\\w./-]+\\.\\w+|\\w+file)`:$")
-	bare      = regexp.MustCompile(`^(\$ |(\w+=\S* )*roboconf( [^:\s]+( |$)|$))`)
-	comment   = regexp.MustCompile(`\s+# `)
-	exitCode  = regexp.MustCompile(`exit code (\d)`)
+	bedMarkerPattern   = regexp.MustCompile(`^<!-- test: (.*) -->$`)
+	fileAbovePattern   = regexp.MustCompile("`([\\w./-]+\\.\\w+|\\w+file)`:$")
+	commandLinePattern = regexp.MustCompile(`^(\$ |(\w+=\S* )*roboconf( [^:\s]+( |$)|$))`)
+	commentPattern     = regexp.MustCompile(`\s+# `)
+	exitCodePattern    = regexp.MustCompile(`exit code (\d)`)
 )
 
 // expectedExitCode returns the exit code that the comment of the step names, or 0.
-func (s Step) exitCode() int {
-	found := exitCode.FindStringSubmatch(s.Comment)
+func (s Step) expectedExitCode() int {
+	found := exitCodePattern.FindStringSubmatch(s.Comment)
 	if found == nil {
 		return 0
 	}
@@ -76,31 +76,31 @@ func Parse(name, text string) (Page, error) {
 	lines := strings.Split(text, "\n")
 	for i := 0; i < len(lines); i++ {
 		line := strings.TrimSpace(lines[i])
-		if found := marker.FindStringSubmatch(line); found != nil {
+		if found := bedMarkerPattern.FindStringSubmatch(line); found != nil {
 			bed = Bed(found[1])
 			if !slices.Contains(beds, bed) {
-				return page, fmt.Errorf("%s: no test has the bed %q: use one of %q", page.place(i), bed, beds)
+				return page, fmt.Errorf("%s: no test has the bed %q: use one of %q", page.position(i), bed, beds)
 			}
 		}
 
 		if language, opens := strings.CutPrefix(line, "```"); opens {
 			n := slices.IndexFunc(lines[i+1:], func(l string) bool { return strings.TrimSpace(l) == "```" })
 			if n < 0 {
-				return page, fmt.Errorf("%s: the block has no end", page.place(i))
+				return page, fmt.Errorf("%s: the block has no end", page.position(i))
 			}
 
 			block := lines[i+1 : i+1+n]
 			if language == "console" {
-				page.addConsole(bed, i+1, block)
-			} else if file := fileAbove.FindStringSubmatch(above); file != nil {
-				page.Steps = append(page.Steps, Step{Place: page.place(i), Bed: bed, File: file[1], Lines: block})
+				page.addConsoleBlock(bed, i+1, block)
+			} else if file := fileAbovePattern.FindStringSubmatch(above); file != nil {
+				page.Steps = append(page.Steps, Step{Place: page.position(i), Bed: bed, File: file[1], Lines: block})
 			} else {
-				page.addUntyped(i+1, block)
+				page.addUnrunCommands(i+1, block)
 			}
 
 			i += n + 1
 		} else if strings.HasPrefix(lines[i], "    ") {
-			page.addUntyped(i, lines[i:i+1])
+			page.addUnrunCommands(i, lines[i:i+1])
 		}
 
 		if line != "" {
@@ -112,22 +112,22 @@ func Parse(name, text string) (Page, error) {
 }
 
 // position returns "page.md:line" for the line with the given zero-based index.
-func (p *Page) place(index int) string { return fmt.Sprintf("%s.md:%d", p.Name, index+1) }
+func (p *Page) position(index int) string { return fmt.Sprintf("%s.md:%d", p.Name, index+1) }
 
 // addConsoleBlock adds the commands of a console block, each with the output below it. firstLine is the index of the
 // block's first line.
-func (p *Page) addConsole(bed Bed, first int, block []string) {
+func (p *Page) addConsoleBlock(bed Bed, firstLine int, block []string) {
 	if len(block) > 0 && !strings.HasPrefix(block[0], "$ ") {
-		if slices.ContainsFunc(block, bare.MatchString) {
-			p.addUntyped(first, block)
+		if slices.ContainsFunc(block, commandLinePattern.MatchString) {
+			p.addUnrunCommands(firstLine, block)
 			return
 		}
-		p.Steps = append(p.Steps, Step{Place: p.place(first), Bed: bed})
+		p.Steps = append(p.Steps, Step{Place: p.position(firstLine), Bed: bed})
 	}
 
 	for i, line := range block {
 		if strings.HasPrefix(line, "$ ") {
-			p.addCommand(bed, first+i, line)
+			p.addCommand(bed, firstLine+i, line)
 		} else {
 			last := &p.Steps[len(p.Steps)-1]
 			last.Lines = append(last.Lines, line)
@@ -136,18 +136,18 @@ func (p *Page) addConsole(bed Bed, first int, block []string) {
 }
 
 // addUnrunCommands adds the commands in a block with the bed None, so that they are only parsed.
-func (p *Page) addUntyped(first int, block []string) {
+func (p *Page) addUnrunCommands(firstLine int, block []string) {
 	for i, line := range block {
 		line = strings.TrimSpace(line)
-		if bare.MatchString(line) {
-			p.addCommand(None, first+i, line)
+		if commandLinePattern.MatchString(line) {
+			p.addCommand(None, firstLine+i, line)
 		}
 	}
 }
 
 func (p *Page) addCommand(bed Bed, index int, line string) {
-	parts := append(comment.Split(strings.TrimPrefix(line, "$ "), 2), "")
-	p.Steps = append(p.Steps, Step{Place: p.place(index), Bed: bed, Command: parts[0], Comment: parts[1]})
+	parts := append(commentPattern.Split(strings.TrimPrefix(line, "$ "), 2), "")
+	p.Steps = append(p.Steps, Step{Place: p.position(index), Bed: bed, Command: parts[0], Comment: parts[1]})
 }
 
 // Read returns the pages that match a pattern below docs, by name.

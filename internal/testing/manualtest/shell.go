@@ -18,7 +18,7 @@ import (
 )
 
 // commandTimeout is how long a command may take. It is long, because the first push to a server installs an engine.
-const commandLimit = 8 * wait.Limit
+const commandTimeout = 8 * wait.Limit
 
 // Shell simulates the terminal of someone who follows the manual. Its hooks may change its fields.
 type Shell struct {
@@ -48,10 +48,10 @@ func (s *Shell) Type(t testing.TB, page Page) bool {
 	t.Helper()
 
 	x := &session{Shell: s, t: t}
-	defer x.interrupt()
+	defer x.interruptRunning()
 
 	for _, step := range page.Steps {
-		if err := x.do(step); err != nil {
+		if err := x.runStep(step); err != nil {
 			t.Errorf("%s: %s: %v", step.Place, step.Command+step.File, err)
 			return false
 		}
@@ -61,7 +61,7 @@ func (s *Shell) Type(t testing.TB, page Page) bool {
 }
 
 // substituteExamples replaces the example values in a text with the values in Shell.Actual.
-func (x *session) actual(text string) string {
+func (x *session) substituteExamples(text string) string {
 	for example, value := range x.Actual {
 		text = strings.ReplaceAll(text, example, value)
 	}
@@ -69,33 +69,35 @@ func (x *session) actual(text string) string {
 }
 
 // stepText returns the lines of a step as one text, with the example values replaced.
-func (x *session) text(step Step) string { return x.actual(strings.Join(step.Lines, "\n")) }
+func (x *session) stepText(step Step) string {
+	return x.substituteExamples(strings.Join(step.Lines, "\n"))
+}
 
-func (x *session) do(step Step) (err error) {
+func (x *session) runStep(step Step) (err error) {
 	switch program, rest, _ := strings.Cut(step.Command, " "); {
 	case step.File != "":
-		return appendTo(filepath.Join(x.Dir, x.folder, step.File), x.text(step)+"\n")
+		return appendToFile(filepath.Join(x.Dir, x.folder, step.File), x.stepText(step)+"\n")
 	case program == "cd":
 		x.folder = filepath.Join(x.folder, rest)
 	case program == "export":
-		x.exports += x.actual(step.Command) + "\n"
+		x.exports += x.substituteExamples(step.Command) + "\n"
 	case program == "":
-		return x.await(step)
+		return x.awaitOutput(step)
 	case strings.Contains(step.Comment, "until Ctrl-C"):
-		x.interrupt()
-		x.running, err = x.start(step, "exec ")
+		x.interruptRunning()
+		x.running, err = x.startCommand(step, "exec ")
 		if err != nil {
 			return err
 		}
-		return x.await(step)
+		return x.awaitOutput(step)
 	default:
-		return x.run(step)
+		return x.runToCompletion(step)
 	}
 
 	return nil
 }
 
-func appendTo(file, text string) error {
+func appendToFile(file, text string) error {
 	before, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = os.MkdirAll(filepath.Dir(file), 0o755)
@@ -109,10 +111,10 @@ func appendTo(file, text string) error {
 }
 
 // runToCompletion runs the command of a step, and checks its exit code and its output.
-func (x *session) run(step Step) error {
+func (x *session) runToCompletion(step Step) error {
 	begun := time.Now()
 
-	p, err := x.start(step, "")
+	p, err := x.startCommand(step, "")
 	if err != nil {
 		return err
 	}
@@ -120,15 +122,15 @@ func (x *session) run(step Step) error {
 	<-p.ended
 	x.t.Logf("%s: %s: %s", step.Place, step.Command, time.Since(begun).Round(time.Millisecond))
 
-	if state := p.cmd.ProcessState; state.ExitCode() != step.exitCode() {
-		return fmt.Errorf("%s, want exit code %d:\n%s", state, step.exitCode(), p)
+	if state := p.cmd.ProcessState; state.ExitCode() != step.expectedExitCode() {
+		return fmt.Errorf("%s, want exit code %d:\n%s", state, step.expectedExitCode(), p)
 	}
 
 	if x.After != nil {
 		x.After(step.Command, p.String())
 	}
 
-	if err := shows(p.String(), x.text(step)); err != nil {
+	if err := checkOutput(p.String(), x.stepText(step)); err != nil {
 		x.t.Errorf("%s: %s: %v", step.Place, step.Command, err)
 	}
 
@@ -150,15 +152,15 @@ func (p *process) Write(data []byte) (int, error) {
 func (p *process) String() string { return strings.Join(p.output.Since(0), "") }
 
 // startCommand starts the command of a step in a shell. prefix is inserted before the command.
-func (x *session) start(step Step, prefix string) (*process, error) {
+func (x *session) startCommand(step Step, prefix string) (*process, error) {
 	if x.Before != nil {
 		x.Before(step.Command)
 	}
 
-	ctx, cancel := context.WithTimeout(x.t.Context(), commandLimit)
+	ctx, cancel := context.WithTimeout(x.t.Context(), commandTimeout)
 	x.t.Cleanup(cancel)
 
-	cmd := exec.CommandContext(ctx, "sh", "-c", x.exports+prefix+x.actual(step.Command))
+	cmd := exec.CommandContext(ctx, "sh", "-c", x.exports+prefix+x.substituteExamples(step.Command))
 	ended := make(chan struct{})
 	p := &process{cmd: cmd, ended: ended}
 	cmd.Dir = filepath.Join(x.Dir, x.folder)
@@ -188,16 +190,18 @@ func (x *session) start(step Step, prefix string) (*process, error) {
 }
 
 // awaitOutput waits until the running command has printed the lines of a step.
-func (x *session) await(step Step) error {
+func (x *session) awaitOutput(step Step) error {
 	if x.running == nil || len(step.Lines) == 0 {
 		return errors.New("a command that runs until Ctrl-C needs output, and output needs a command")
 	}
-	x.running.output.Until(x.t, 0, step.Place, func() error { return shows(x.running.String(), x.text(step)) })
+	x.running.output.Until(x.t, 0, step.Place, func() error {
+		return checkOutput(x.running.String(), x.stepText(step))
+	})
 	return nil
 }
 
 // interruptRunning sends Ctrl-C to the running command, if there is one, and waits until it exits.
-func (x *session) interrupt() {
+func (x *session) interruptRunning() {
 	if x.running == nil {
 		return
 	}
@@ -212,7 +216,7 @@ func (x *session) interrupt() {
 
 // checkOutput checks that each wanted line is part of a line of the output, in order. "…" stands for any text, and the
 // number of spaces does not matter.
-func shows(output, want string) error {
+func checkOutput(output, want string) error {
 	squeeze := func(line string) string { return strings.Join(strings.Fields(line), " ") }
 	rest := strings.Split(output, "\n")
 	for line := range strings.Lines(want) {

@@ -17,10 +17,10 @@ const Failed = "bin/failed"
 // logExtensions lists the extensions of the files that KeepLogs copies.
 var logExtensions = []string{".log", ".out", ".err", ".jsonl"}
 
-var unsafeInName = regexp.MustCompile(`[^\w.-]+`)
+var unsafeNameCharsPattern = regexp.MustCompile(`[^\w.-]+`)
 
 // FileName converts the name of a test into a safe file name.
-func FileName(test string) string { return unsafeInName.ReplaceAllString(test, "_") }
+func FileName(test string) string { return unsafeNameCharsPattern.ReplaceAllString(test, "_") }
 
 // KeepLogs copies the log files below a folder to bin/failed if the test has failed. It prints where they are, and the
 // last lines of each. A test calls it before it removes the folder, with defer or in a cleanup.
@@ -63,10 +63,10 @@ func lastLines(text string, n int) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	lines = lines[max(0, len(lines)-n):]
 	for i, line := range lines {
-		lines[i] = strings.ToValidUTF8(unprintable.ReplaceAllString(line[:min(len(line), 300)], " "), "?")
+		lines[i] = strings.ToValidUTF8(unprintablePattern.ReplaceAllString(line[:min(len(line), 300)], " "), "?")
 	}
 
 	return strings.Join(lines, "\n")
 }
 
-var unprintable = regexp.MustCompile(`\p{C}+`)
+var unprintablePattern = regexp.MustCompile(`\p{C}+`)

@@ -25,7 +25,7 @@ func Demanded(list, need string) bool {
 }
 
 // knownNeeds lists the valid words of Env. docs/dev/tests.md explains them.
-var words = []string{
+var knownNeeds = []string{
 	"all", "cgroups", "chromium", "corpus", "curl", "debian", "docker", "git", "history", "ip", "iptables", "loop",
 	"kubernetes", "mirror", "neovim", "swarm", "compose", "stand-ins", "pebble",
 	"node", "openstack", "patch", "podman", "prlimit", "puppet", "rabbitmq", "root", "sarif", "ssh", "ssh-keygen",
@@ -35,8 +35,8 @@ var words = []string{
 func CheckNeeds(list string) error {
 	for word := range strings.SplitSeq(list, ",") {
 		word = strings.TrimSpace(word)
-		if word != "" && !slices.Contains(words, word) {
-			return fmt.Errorf("%s does not know the need %q: use %s", Env, word, strings.Join(words, ", "))
+		if word != "" && !slices.Contains(knownNeeds, word) {
+			return fmt.Errorf("%s does not know the need %q: use %s", Env, word, strings.Join(knownNeeds, ", "))
 		}
 	}
 	return nil

@@ -19,9 +19,9 @@ import (
 const Limit = 2 * time.Minute
 
 const (
-	interval = 10 * time.Millisecond
-	slowest  = 200 * time.Millisecond
-	shown    = 30 // how many events a failed wait prints
+	initialPollInterval = 10 * time.Millisecond
+	maxPollInterval     = 200 * time.Millisecond
+	maxEventsShown      = 30 // how many events a failed wait prints
 )
 
 // Revision is the number of events that a log had at some moment. 0 is the beginning of the log.
@@ -33,10 +33,10 @@ type Log[E any] struct {
 	// first wait.
 	Unexpected func(E) error
 
-	mu      sync.Mutex
-	events  []E
-	ended   error
-	changed chan struct{} // closed at the next change
+	mu        sync.Mutex
+	events    []E
+	endReason error
+	changed   chan struct{} // closed at the next change
 }
 
 // Add appends an event.
@@ -52,7 +52,7 @@ func (l *Log[E]) Add(e E) {
 func (l *Log[E]) End(reason error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.ended = reason
+	l.endReason = reason
 	l.notify()
 }
 
@@ -72,12 +72,12 @@ func (l *Log[E]) Revision() Revision {
 
 // Since returns the events after a revision.
 func (l *Log[E]) Since(from Revision) []E {
-	events, _, _ := l.read(from)
+	events, _, _ := l.snapshot(from)
 	return slices.Clone(events)
 }
 
 // snapshot returns the events after a revision, a channel that is closed at the next change, and the reason from End.
-func (l *Log[E]) read(from Revision) (events []E, changed <-chan struct{}, ended error) {
+func (l *Log[E]) snapshot(from Revision) (events []E, changed <-chan struct{}, ended error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -85,7 +85,7 @@ func (l *Log[E]) read(from Revision) (events []E, changed <-chan struct{}, ended
 		l.changed = make(chan struct{})
 	}
 
-	return l.events[from:], l.changed, l.ended
+	return l.events[from:], l.changed, l.endReason
 }
 
 // For waits for the first event after a revision that matches, and returns it with its revision. An event that matches
@@ -109,10 +109,10 @@ func Until(t testing.TB, what string, check func() error) {
 }
 
 // True is like [Until], for a condition that has no error to report.
-func True(t testing.TB, what string, holds func() bool) {
+func True(t testing.TB, what string, condition func() bool) {
 	t.Helper()
 	Until(t, what, func() error {
-		if !holds() {
+		if !condition() {
 			return errors.New("not yet")
 		}
 		return nil
@@ -120,9 +120,9 @@ func True(t testing.TB, what string, holds func() bool) {
 }
 
 // Stop marks the error of a check as final, so that the wait fails immediately.
-func Stop(err error) error { return final{err} }
+func Stop(err error) error { return finalError{err} }
 
-type final struct{ error }
+type finalError struct{ error }
 
 func (l *Log[E]) wait(
 	t testing.TB, from Revision, what string, matches func(E) bool, check func() error,
@@ -135,12 +135,12 @@ func (l *Log[E]) wait(
 	var seen error
 	fail := func(reason error) {
 		t.Helper()
-		t.Fatalf("waiting for %s: %v%s", what, reason, report(seen, l.Since(from)))
+		t.Fatalf("waiting for %s: %v%s", what, reason, describeFailure(seen, l.Since(from)))
 	}
 
 	at = from
-	for pause := interval; ; pause = min(pause+pause/8, slowest) {
-		events, changed, ended := l.read(at)
+	for pause := initialPollInterval; ; pause = min(pause+pause/8, maxPollInterval) {
+		events, changed, ended := l.snapshot(at)
 		for _, e := range events {
 			at++
 
@@ -161,7 +161,7 @@ func (l *Log[E]) wait(
 				return found, at
 			}
 
-			if stop, ok := errors.AsType[final](seen); ok {
+			if stop, ok := errors.AsType[finalError](seen); ok {
 				seen = nil
 				fail(stop)
 			}
@@ -183,7 +183,7 @@ func (l *Log[E]) wait(
 }
 
 // describeFailure describes what a failed wait saw: the result of its last check, and the last events.
-func report[E any](seen error, events []E) string {
+func describeFailure[E any](seen error, events []E) string {
 	var text strings.Builder
 	if seen != nil {
 		fmt.Fprintf(&text, "\nlast check: %v", seen)
@@ -193,7 +193,7 @@ func report[E any](seen error, events []E) string {
 		fmt.Fprintf(&text, "\nlast events, of %d:", len(events))
 	}
 
-	for _, e := range events[max(0, len(events)-shown):] {
+	for _, e := range events[max(0, len(events)-maxEventsShown):] {
 		fmt.Fprintf(&text, "\n  %.300s", fmt.Sprint(e))
 	}
 

@@ -77,7 +77,7 @@ func TestHowAWaitEnds(t *testing.T) {
 				began := time.Now()
 				True(t, "a moment", func() bool { return time.Since(began) > 0 })
 			},
-			interval, "",
+			initialPollInterval, "",
 		},
 	} {
 		t.Run(strings.ReplaceAll(name, " ", "_"), func(t *testing.T) {
