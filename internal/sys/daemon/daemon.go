@@ -1,4 +1,4 @@
-// Package daemon detaches a background process from the folder and the files that its parent had open.
+// Package daemon detaches a background process from the resources that it inherited from its parent.
 package daemon
 
 import (

@@ -1,4 +1,4 @@
-// Package origin adds the facts about a project that only the client knows to releases.
+// Package origin completes releases with the facts about a project that only the client knows.
 //
 // These facts are the commit, and the source of images, which never reaches a manager. Committed source is read from
 // git. The rest is kept as a snapshot on the host of the client. The package writes nothing to the repository, and
