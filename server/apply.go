@@ -19,7 +19,8 @@ import (
 	"github.com/roboconf/workbench/simulator/rehearsal"
 )
 
-// planning returns the application with the files of a query, and their folder if they are an upload.
+// withQueryFiles validates a plan query, and returns a copy of d that plans with the files that the query names. draft
+// is the folder of these files if they were uploaded, and "" otherwise.
 func (d managed) planning(ctx context.Context, q api.PlanQuery) (with managed, draft string, err error) {
 	if err := checkQuery(q, d.Environment); err != nil {
 		return d, "", err
@@ -33,7 +34,7 @@ func (d managed) planning(ctx context.Context, q api.PlanQuery) (with managed, d
 	return d, draft, cmp.Or(err, d.Current().CheckOptions(q.Machines, q.Recipes))
 }
 
-// checkQuery refuses parameters that do not go together, and live reload for an environment.
+// checkQuery rejects parameters that cannot be combined. It also rejects live reload in an environment.
 func checkQuery(q api.PlanQuery, environment string) error {
 	switch {
 	case q.Release != 0 && !q.Back:
@@ -47,6 +48,7 @@ func checkQuery(q api.PlanQuery, environment string) error {
 	return nil
 }
 
+// planOptionsOf converts a plan query to the options of the planner.
 func wantedBy(q api.PlanQuery) release.Wanted {
 	return release.Wanted{
 		Back:       q.Back,
@@ -59,7 +61,9 @@ func wantedBy(q api.PlanQuery) release.Wanted {
 	}
 }
 
-// wanted is wantedBy for a manager, whose folder of the application may lack what was uploaded.
+// planOptions extends planOptionsOf with what only a manager knows: whether the plan uses uploaded files that will not
+// be stored in the application's folder, and whether a client with a token has sent no files, so that the deployed
+// files are used.
 func (d managed) wanted(ctx context.Context, q api.PlanQuery) release.Wanted {
 	w := wantedBy(q)
 	_, hasToken := api.GrantOf(ctx)
@@ -68,6 +72,7 @@ func (d managed) wanted(ctx context.Context, q api.PlanQuery) release.Wanted {
 	return w
 }
 
+// handlePlan answers api.GetPlan with the plan for the requested files.
 func (d managed) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 	d, _, err := d.planning(ctx, q)
 	if err != nil {
@@ -82,7 +87,8 @@ func (d managed) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 	return checked(c), nil
 }
 
-// apply applies a plan. Once begun, it continues without the client, and so does the way back.
+// handleApply answers api.PostApply: it makes the plan, checks the approval, starts the release and reports its
+// progress. Once the release has started, it continues even if the client disconnects, and so does a rollback.
 func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(api.ApplyPart) error) error {
 	d, draft, err := d.planning(ctx, q.PlanQuery)
 	if err != nil {
@@ -101,7 +107,7 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 	request := ctx
 	ctx = context.WithoutCancel(ctx)
 
-	send := func(part api.ApplyPart) { _ = sendPart(part) } // the client may have ended
+	send := func(part api.ApplyPart) { _ = sendPart(part) } // the client may have disconnected
 	if q.Revision {
 		defer func() { send(api.ApplyPart{Revision: d.Feed().Revision()}) }()
 	}
@@ -111,7 +117,7 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 	release, err := d.startInTurn(request, w, q.Approval, send, func(c deployment.Plan) error {
 		p := checked(c)
 		err := checkApproval(ctx, p, q.Approval)
-		if errors.Is(err, api.ErrOtherPlan) { // earlier clients need these values, so the status stays 200
+		if errors.Is(err, api.ErrOtherPlan) { // older clients need these values, so the status stays 200
 			send(api.ApplyPart{Plan: &p})
 			send(api.ApplyPart{Other: otherPlan(p, q.Approval)})
 		}
@@ -120,7 +126,8 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 			err = d.Trust(c, q.Trust)
 		}
 		if err == nil {
-			err = d.CheckNeeds(c) // before the first value, so that the error has its status
+			// This is checked before the first value is sent, so that an error still determines the HTTP status.
+			err = d.CheckNeeds(c)
 		}
 		if err == nil && q.CopyVolumes {
 			err = d.copyVolumes(ctx, c)
@@ -150,7 +157,8 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 	return d.report(ctx, release, q.Started || q.OrBack, send)
 }
 
-// copyVolumes makes the copies that a plan offers. The files can name any volume of the engine as their source.
+// copyVolumes makes the volume copies that a plan offers. It requires the admin role, because the files can name any
+// volume of the engine as the source of a copy.
 func (d managed) copyVolumes(ctx context.Context, c deployment.Plan) error {
 	if err := api.Require(ctx, api.Admin); err != nil {
 		return i18n.Errorf("copy volumes: %w", err)
@@ -159,7 +167,8 @@ func (d managed) copyVolumes(ctx context.Context, c deployment.Plan) error {
 	return d.CopyVolumes(ctx, c)
 }
 
-// otherPlan says which digest of an approval is not that of a plan.
+// digestMismatchText returns the message for an approval that does not match the plan. The message names the wrong
+// digest and the current one.
 func otherPlan(p api.Plan, a api.Approval) i18n.Text {
 	wrong := a.Digest
 	if p.Is(wrong) == nil {
@@ -168,14 +177,15 @@ func otherPlan(p api.Plan, a api.Approval) i18n.Text {
 	return i18n.Textf("apply the plan %s: the plan is %s now", wrong, p.Digest)
 }
 
-// rollout follows the rollout of a release. Nothing depends on its client.
+// handleRollout answers api.GetRollout with the progress of a release, by default the current release. The rollout does
+// not depend on the client that follows it.
 func (d managed) rollout(ctx context.Context, q api.RolloutQuery, sendPart func(api.ApplyPart) error) error {
-	send := func(part api.ApplyPart) { _ = sendPart(part) } // ctx ends with the client
+	send := func(part api.ApplyPart) { _ = sendPart(part) } // ctx is canceled when the client disconnects
 	return d.report(ctx, cmp.Or(q.Release, d.Status().Release.Number), q.Started, send)
 }
 
-// report sends the progress of the rollout of a release, then the way back if one follows. With the release 0,
-// nothing was begun.
+// reportRelease sends the progress of a release's rollout, and then the progress of the rollback if there is one. A
+// release number of 0 means that no rollout was started.
 func (d managed) report(ctx context.Context, release int, started bool, send func(api.ApplyPart)) error {
 	failed := d.await(ctx, release, started, send)
 	stuck := errors.Is(failed, api.ErrStuck)
@@ -192,7 +202,7 @@ func (d managed) report(ctx context.Context, release int, started bool, send fun
 	case way == nil:
 		send(api.ApplyPart{Stuck: true})
 		return nil
-	case !stuck: // the way back was faster than this response
+	case !stuck: // the rollback started before this response saw the failure
 		send(api.ApplyPart{Kind: api.PartFailure, Text: way.Cause})
 	}
 
@@ -213,7 +223,8 @@ func (d managed) report(ctx context.Context, release int, started bool, send fun
 	return nil
 }
 
-// await waits for the rollout of a release, and on request until everything is started.
+// awaitRelease sends the progress of a release's rollout until the rollout is complete. If untilStarted is set, it also
+// waits until all instances are started.
 func (d managed) await(ctx context.Context, release int, started bool, send func(api.ApplyPart)) (err error) {
 	send, stop := d.sendWaiting(ctx, send)
 	defer stop()
@@ -228,21 +239,23 @@ func (d managed) await(ctx context.Context, release int, started bool, send func
 		return err
 	}
 
-	if err = d.Started(ctx); err == nil && release != 0 { // it may be the next release that has started
+	// The instances may have been started by a later release, so the result of this release is checked again.
+	if err = d.Started(ctx); err == nil && release != 0 {
 		err = d.Releases().Await(ctx, release, func(api.ApplyPart) {})
 	}
 
 	return err
 }
 
-// followBack reports a way back. It needs no confirmation, because a user has asked for it.
+// reportRollback sends the plan, the rehearsal and the progress of a rollback. The rollback needs no confirmation,
+// because the user has already asked for it.
 func (d managed) followBack(
 	ctx context.Context, way *release.Rollback[deployment.Plan], send func(api.ApplyPart),
 ) error {
 	if c := way.Plan; c != nil {
 		p := c.Summary()
 		send(api.ApplyPart{Back: &p})
-		// the return does not depend on it
+		// The rollback continues even if its rehearsal fails.
 		if r, err := rehearse(ctx, *c, api.RehearsalQuery{Digest: p.Digest}); err == nil {
 			send(api.ApplyPart{Rehearsal: &r})
 		}
@@ -259,10 +272,11 @@ func (d managed) followBack(
 	return nil
 }
 
-// rehearsalTimeout limits how long a user waits for a rehearsal. What was not tried by then is left out.
+// rehearsalTimeout limits how long a user waits for a rehearsal. Cases that have not been simulated by then are
+// skipped.
 const rehearsalTimeout = 2 * time.Second
 
-// rehearse simulates the steps of a plan, which must have a digest; see package rehearsal.
+// rehearse simulates the steps of a plan; see package rehearsal. The digest in the query must match the plan.
 func rehearse(ctx context.Context, c deployment.Plan, q api.RehearsalQuery) (api.Rehearsal, error) {
 	t := c.Template()
 
@@ -292,17 +306,20 @@ func rehearse(ctx context.Context, c deployment.Plan, q api.RehearsalQuery) (api
 	scene.Enough = enough
 
 	r := rehearsal.Rehearse(scene)
-	if r.Visitor != nil && c.Holds(*r.Visitor) { // the plan says that requests wait
+	if r.Visitor != nil && c.Holds(*r.Visitor) { // the plan already says that requests wait
 		r.Visitor = nil
 	}
 
-	if c.Diff.HasTrial() { // the simulated visitor would use that copy, and promise too much
+	// The simulated client would use the trial replica, and the result would promise too much.
+	if c.Diff.HasTrial() {
 		r.Visitor = nil
 	}
 
 	return r, nil
 }
 
+// rehearsalScene builds the simulator's input for a plan. The simulation stops early once abandon, which may be nil,
+// returns true. The scene is usable even if an error is returned.
 func sceneOf(c deployment.Plan, abandon func() bool) (rehearsal.Scene, error) {
 	settings, err := simulatorOptions(c.Dir)
 	settings.Abandon = abandon
@@ -311,14 +328,15 @@ func sceneOf(c deployment.Plan, abandon func() bool) (rehearsal.Scene, error) {
 	return scene.From(c.Before, settings), err
 }
 
-// checked describes a plan for clients after the simulator has checked its invariants, or the cures of its conflict.
+// checkedSummary returns the description of a plan for clients. Before that, it lets the simulator check the plan's
+// invariants or, if the plan has a conflict, the proposed fixes.
 func checked(c deployment.Plan) api.Plan {
 	p := c.Summary()
 	if p.Rollout != nil || (p.Conflict == nil && (len(c.Diff.Invariants) == 0 || p.Blocked() != nil)) {
 		return p
 	}
 
-	scene, _ := sceneOf(c, nil) // without a valid profile, it has the default durations
+	scene, _ := sceneOf(c, nil) // without a valid profile, the scene uses the default durations
 	p.Conflict = rehearsal.Refusal(scene)
 	if p.Conflict != nil {
 		p.Blockers = []i18n.Text{p.Conflict.Headline}
@@ -327,7 +345,7 @@ func checked(c deployment.Plan) api.Plan {
 	return p
 }
 
-// simulatorOptions returns the durations and the limits that the application in a folder has.
+// simulatorOptions reads the simulated durations and the limits of the application in dir.
 func simulatorOptions(dir string) (o simulator.Options, err error) {
 	o.Seed = 1
 

@@ -16,11 +16,14 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// documentWriter sends what is written as parts of a response.
+// documentWriter is an io.Writer that sends each write as one part of a response.
 type documentWriter func(api.Bytes) error
 
+// Write sends p to the client.
 func (send documentWriter) Write(p []byte) (int, error) { return len(p), send(p) }
 
+// handleBackup answers api.GetBackup with a backup of the manager. It rejects a token that is limited to one
+// application.
 func (d managed) backup(ctx context.Context, _ api.None, send func(api.Bytes) error) error {
 	if grant, _ := api.GrantOf(ctx); grant.Application != "" {
 		return api.ErrForbidden.Errorf("a backup has all applications and tokens, and this token is for one application")
@@ -35,7 +38,8 @@ func (d managed) backup(ctx context.Context, _ api.None, send func(api.Bytes) er
 	})
 }
 
-// restore makes the deployment of a backup, starts its manager, and waits for the agents.
+// handleRestore answers api.PostRestore: it recreates the deployment from a backup, starts its manager, and waits for
+// the agents.
 func (g *Gateway) restore(ctx context.Context, q api.RestoreRequest, send func(api.Report) error) error {
 	o := deployment.RestoreOptions{
 		WithoutMachines: q.WithoutMachines,
@@ -64,7 +68,7 @@ func (g *Gateway) restore(ctx context.Context, q api.RestoreRequest, send func(a
 		return err
 	}
 
-	// the manager is started also without the client
+	// The manager is started even if the client has disconnected.
 	progress := func(text i18n.Text) { _ = send(api.Report{Text: text}) }
 	for _, note := range notes {
 		progress(note)
@@ -83,7 +87,8 @@ func (g *Gateway) restore(ctx context.Context, q api.RestoreRequest, send func(a
 	return reportTakeover(ctx, f.Manager(), began, progress)
 }
 
-// reportTakeover waits for the agents of a restored manager, and tells what its users have to look at.
+// reportTakeover waits for the agents of a restored manager. It then reports what the user should review: the tokens
+// that are still valid, and the takeover records that were written since the restore began.
 func reportTakeover(ctx context.Context, c *client.Client, began time.Time, progress func(i18n.Text)) error {
 	if err := c.AwaitAgents(ctx, progress); err != nil {
 		return err

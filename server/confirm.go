@@ -19,15 +19,16 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// The rules of safety of an environment. A manager holds them for all its clients. A gateway holds them too, because it
-// also acts without a manager, and for older managers that have none.
+// This file has the safety rules of an environment. A manager enforces them for all its clients. A gateway enforces
+// them too, because it also acts without a manager, and because older managers do not have these rules.
 
-// logLevels are those that agents accept.
+// logLevels are the log levels that agents accept.
 var logLevels = []string{
 	message.LevelOff, message.LevelError, message.LevelWarn, message.LevelInfo, message.LevelDebug, message.LevelTrace,
 }
 
-// checkOperation returns the operation of a request, unless that needs a confirmation which the caller did not give.
+// checkOperation decodes and returns the operation of a request. It returns an error if the operation is invalid, if
+// the caller lacks the role for it, or if the caller did not give a required confirmation.
 func checkOperation(ctx context.Context, f deployment.Record, q api.OperationRequest) (manager.Op, error) {
 	op, err := q.Op()
 	if err != nil {
@@ -46,7 +47,7 @@ func checkOperation(ctx context.Context, f deployment.Record, q api.OperationReq
 	return op, confirmOperation(ctx, f, op)
 }
 
-// confirmOperation is confirm for the operations that stop or destroy something.
+// confirmOperation requires a confirmation if an operation stops or destroys something; see requireConfirmation.
 func confirmOperation(ctx context.Context, f deployment.Record, op manager.Op) error {
 	action := operation.Text(op)
 	harms := false
@@ -58,9 +59,10 @@ func confirmOperation(ctx context.Context, f deployment.Record, op manager.Op) e
 	case manager.StopAll, manager.UndeployAll, manager.Restart,
 		manager.ContinueRollout, manager.PromoteRollout, manager.AbortRollout:
 		harms = true
-	case manager.Delete: // nothing of it is deployed, and scripts on the socket never had to confirm that
+	// Nothing of the application is deployed, and scripts that use the socket never had to confirm this.
+	case manager.Delete:
 		_, harms = api.GrantOf(ctx)
-	case manager.RunCommand: // it depends on a script of the user, like the next one
+	case manager.RunCommand: // its effect depends on a user's script, as does that of Raise
 		action = i18n.Textf("run the command %s", op.Command)
 		harms = isProtected(ctx, f)
 	case manager.Raise:
@@ -74,7 +76,8 @@ func confirmOperation(ctx context.Context, f deployment.Record, op manager.Op) e
 	return confirm(ctx, f, action)
 }
 
-// checkFault is checkOperation for a fault.
+// checkFault parses and returns the fault of a request. Every fault requires a confirmation, except healing and
+// starting the broker.
 func checkFault(ctx context.Context, f deployment.Record, q api.FaultRequest) (fault.Fault, error) {
 	what, err := fault.Read(q.Fault)
 	if err != nil {
@@ -89,7 +92,7 @@ func checkFault(ctx context.Context, f deployment.Record, q api.FaultRequest) (f
 	return what, confirm(ctx, f, i18n.Textf("inject the fault %s", q.Fault))
 }
 
-// checkDrift is checkOperation for what is done about a machine that others changed.
+// checkDrift requires a confirmation if a drift is to be resolved by replacing the machine.
 func checkDrift(ctx context.Context, f deployment.Record, q api.DriftRequest) error {
 	if q.Choice != api.DriftReplace {
 		return nil
@@ -97,7 +100,8 @@ func checkDrift(ctx context.Context, f deployment.Record, q api.DriftRequest) er
 	return confirm(ctx, f, i18n.Textf("replace the machine %s", q.Path))
 }
 
-// checkRemoval is checkOperation for the removal of the application. Its question lists what goes.
+// checkRemoval requires a confirmation for the removal of the application. The error that asks for the confirmation
+// lists the steps of the removal.
 func checkRemoval(ctx context.Context, view deployment.View, volumes bool) error {
 	action := i18n.Text("destroy the application")
 	if volumes {
@@ -113,7 +117,7 @@ func checkRemoval(ctx context.Context, view deployment.View, volumes bool) error
 	return err
 }
 
-// removalSteps returns the lines of the steps that remove an application, children first, and their number.
+// removalSteps returns a text that lists the steps to remove an application, children first, and the number of steps.
 func removalSteps(ctx context.Context, view deployment.View) (text i18n.Text, count int) {
 	app, err := view.App(ctx)
 	if err != nil {
@@ -144,19 +148,21 @@ func removalSteps(ctx context.Context, view deployment.View) (text i18n.Text, co
 	return i18n.Join("\n  ", append(lines, warning)...), len(lines) - 1
 }
 
+// isProtected reports whether the environment is protected, according to either the caller or the stored record.
 func isProtected(ctx context.Context, f deployment.Record) bool {
 	return api.CallerOf(ctx).Protected || f.Protected()
 }
 
-// confirm returns an error unless an action that stops or destroys something may be done. An environment wants its
-// name if it is protected, or if the client can ask a user. action completes "this will".
+// requireConfirmation returns an error unless the caller may perform an action that stops or destroys something. The
+// caller must give the name of the environment if the environment is protected, or if the client can ask a user. action
+// completes the sentence "this will ...".
 func confirm(ctx context.Context, f deployment.Record, action i18n.Text) error {
 	caller := api.CallerOf(ctx)
 	caller.Protected = isProtected(ctx, f)
 	return caller.Confirm(f.Environment, action)
 }
 
-// checkApproval returns an error unless a plan is the one that the user wants, and may be applied.
+// checkApproval returns an error unless the plan is the one that the user approved, and may be applied.
 func checkApproval(ctx context.Context, p api.Plan, a api.Approval) error {
 	if err := cmp.Or(p.Is(a.Digest), p.Is(a.Shown), p.Blocked()); err != nil {
 		return err
@@ -168,7 +174,7 @@ func checkApproval(ctx context.Context, p api.Plan, a api.Approval) error {
 
 	losses := i18n.Join("\n", p.Losses()...)
 
-	if a.Upgrade && p.LosesData && p.Rollout == nil { // an open rollout was confirmed when it began
+	if a.Upgrade && p.LosesData && p.Rollout == nil { // an open rollout was confirmed when it started
 		return api.ErrLosesData.With("digest", p.Digest).WithText("losses", losses).Errorf(
 			"the plan can lose data, so it is no mere upgrade: if that is right, give only its digest %s", p.Digest)
 	}
@@ -186,8 +192,9 @@ func checkApproval(ctx context.Context, p api.Plan, a api.Approval) error {
 		p.Digest, p.Confirm)
 }
 
-// checkJoin is checkApproval for a further application. A push adds one by itself, also for a mistaken name. A script
-// that gives no approval at all has asked for it with a request of its own.
+// checkJoin is the part of checkApproval for a plan that adds another application to the deployment. Such a plan needs
+// a confirmation, because a push adds the application automatically, even if its name is a mistake. A script that sends
+// no approval at all needs none, because it has asked for the application in a separate request.
 func checkJoin(ctx context.Context, p api.Plan, a api.Approval) error {
 	if a.Digest != "" || a == (api.Approval{}) {
 		return nil

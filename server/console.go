@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/server/console"
 )
 
-// consoleRoutes adds the routes that only the console needs.
+// addConsoleRoutes adds the routes that only the web console uses.
 func (d managed) consoleRoutes(r router) {
 	views := console.Views{
 		Running: d.Running,

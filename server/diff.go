@@ -9,7 +9,8 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
-// diff compares two sets of files. Only those who may send files may read their lines.
+// compareFiles compares the two versions of an application's files that the query selects. Callers without the author
+// role, who may not send files, see which files changed but not their lines.
 func diff(ctx context.Context, view deployment.View, q api.DiffQuery, last deployment.Plan) (api.Diff, error) {
 	c, err := deployment.Compare(ctx, view, q, last)
 	if err != nil || c.From == 0 {
@@ -25,10 +26,12 @@ func diff(ctx context.Context, view deployment.View, q api.DiffQuery, last deplo
 	return c.Diff, err
 }
 
+// handleDiff answers api.GetDiff in the manager.
 func (d managed) diff(ctx context.Context, q api.DiffQuery) (api.Diff, error) {
 	return diff(ctx, d.Running, q, d.Proposed())
 }
 
+// handleDiff answers api.GetDiff. It forwards the request only if it is about a plan that the manager made.
 func (g *Gateway) diff(ctx context.Context, q api.DiffQuery) (api.Diff, error) {
 	f, err := g.find()
 	if err != nil {

@@ -15,13 +15,14 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/updates"
 )
 
-// serveEvents answers api.GetEvents. It does not flush an event if the next one exists already, because a system call
-// for each event and each reader takes the time of the manager.
+// serveEvents answers api.GetEvents. It does not flush an event if the next event already exists, because one system
+// call per event and reader would slow the manager down.
 func (d managed) serveEvents(w http.ResponseWriter, req *http.Request) {
 	out := &batchWriter{ResponseWriter: w}
 	r := router{}
 	stream(r, api.GetEvents, func(ctx context.Context, q api.EventQuery, send func(api.Update) error) error {
-		var last uint64 // a state may be older than the events before it
+		// This is the highest revision sent so far. A state may be older than the events that were sent before it.
+		var last uint64
 		return d.events(ctx, q, func(u api.Update) error {
 			last = max(last, u.Rev)
 			out.more = q.Each && last < d.Feed().Revision() // a merged event would come later
@@ -32,14 +33,17 @@ func (d managed) serveEvents(w http.ResponseWriter, req *http.Request) {
 	r.ServeHTTP(out, req)
 }
 
-// batchWriter ignores flushes while more is set. See http.NewResponseController for its methods.
+// batchWriter is a response writer that ignores flushes while hasMore is set. Its methods are called through
+// http.NewResponseController.
 type batchWriter struct {
 	http.ResponseWriter
 	more bool
 }
 
+// Unwrap returns the underlying writer.
 func (w *batchWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
+// FlushError flushes the response, unless more values are about to follow.
 func (w *batchWriter) FlushError() error {
 	if w.more {
 		return nil
@@ -47,6 +51,8 @@ func (w *batchWriter) FlushError() error {
 	return http.NewResponseController(w.ResponseWriter).Flush()
 }
 
+// sendEvents streams the events of the application. If the query asks for the state, it also sends the state and its
+// changes, with hidden values redacted for callers who may not see them.
 func (d managed) events(ctx context.Context, q api.EventQuery, send func(api.Update) error) error {
 	if err := q.Check(); err != nil {
 		return err
@@ -79,7 +85,7 @@ func (d managed) events(ctx context.Context, q api.EventQuery, send func(api.Upd
 	return source.Send(ctx, q, send)
 }
 
-// redacting returns a send that hides the values that plans hide.
+// withRedaction wraps send so that state changes omit the same values that plans hide.
 func redacting(send func(api.Update) error) func(api.Update) error {
 	redactor := release.NewRedactor(nil, nil)
 
@@ -92,7 +98,8 @@ func redacting(send func(api.Update) error) func(api.Update) error {
 	}
 }
 
-// follow passes on the events of the application.
+// followEvents calls take for each event of the deployment, until ctx is canceled or an error occurs. Events of other
+// applications are reduced to their revision and time.
 func (d managed) follow(ctx context.Context, q api.EventQuery, take func(feed.Event) error) error {
 	merge := feed.Burst
 	if q.Each {
@@ -100,14 +107,15 @@ func (d managed) follow(ctx context.Context, q api.EventQuery, take func(feed.Ev
 	}
 
 	return d.Feed().Follow(ctx, q.Since, merge, func(e feed.Event) error {
-		if e.App != "" && e.App != d.Name { // clients know how far they are
+		if e.App != "" && e.App != d.Name { // the revision still tells the client how far it has read
 			e = feed.Event{Rev: e.Rev, Time: e.Time}
 		}
 		return take(e)
 	})
 }
 
-// followOrSkip continues in the present if the client was too slow, because the next state has all changes.
+// followEventsOrSkip is like followEvents, but skips to the current revision if the client was too slow. Nothing is
+// lost, because the next state includes all changes.
 func (d managed) followOrSkip(ctx context.Context, q api.EventQuery, take func(feed.Event) error) error {
 	for {
 		if err := d.follow(ctx, q, take); !errors.Is(err, feed.ErrMissed) {
@@ -122,13 +130,14 @@ func (d managed) followOrSkip(ctx context.Context, q api.EventQuery, take func(f
 }
 
 const (
-	// mergeInterval is the shortest time between two views: bursts are merged.
+	// mergeInterval is the minimum time between two views, so that bursts of changes are merged.
 	mergeInterval = 50 * time.Millisecond
-	// faultsEvery is how often faults are compared, which change without a version.
+	// faultPollInterval is how often faults are compared. Faults change without a new version of the application.
 	faultsEvery = 300 * time.Millisecond
 )
 
-// views passes on each view that may differ from the one before, until ctx or the manager ends.
+// followViews calls take with a new view of the application whenever the view may have changed. It returns when ctx is
+// canceled, the application is removed or the manager stops.
 func (d managed) views(ctx context.Context, take func(api.View) error) error {
 	for {
 		app, revision := d.Manager().Snapshot(d.Name)
@@ -150,12 +159,12 @@ func (d managed) views(ctx context.Context, take func(api.View) error) error {
 		})
 		cancel()
 		if err != nil && !errors.Is(err, context.DeadlineExceeded) {
-			return nil // the client or the manager ends
+			return nil // the client has disconnected or the manager is stopping
 		}
 	}
 }
 
-// storedState answers a request for events without a manager: the state comes once.
+// sendStoredState answers api.GetEvents when no manager is running. It sends the stored state once.
 func storedState(f deployment.Handle, q api.EventQuery, send func(api.Update) error) error {
 	if err := q.Check(); err != nil || !q.State {
 		return cmp.Or(err, f.NotRunning())

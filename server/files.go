@@ -24,24 +24,26 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// uploadLife is how long files that a client sent are kept after their last use.
+// uploadRetention is how long uploaded files are kept after their last use.
 const uploadLife = time.Hour
 
-// uploads are the files that clients sent for one application. Each list of files is a folder, and each content that is
-// in none yet a file; both have their digest as their name.
+// uploadStore keeps the files that clients have uploaded for one application. Each complete list of files is stored as
+// a folder, and each content that is not yet in such a folder is stored as a file. Both are named after their digest.
 type uploads struct {
 	dir    string
-	source string // the folder of the application
-	copy   bool   // that folder is a copy, which applied files replace; the folder of a user is never changed
+	source string // the application's folder
+	// sourceIsCopy is set if source is a copy, which is replaced by the files that are applied. A user's own folder is
+	// never changed.
+	copy bool
 }
 
-// uploadsOf returns the uploads for the application in a folder. Those of a copy go with it, others with the
-// deployment.
+// uploadStoreFor returns the upload store of the application in the folder source. If that folder is below
+// Program.Copies, the store is next to it. Otherwise the store is in the deployment's folder.
 func (p Program) uploadsOf(source string, find func() (deployment.Handle, error)) (uploads, error) {
-	resolved, _ := filepath.EvalSymlinks(p.Copies) // records have folders without links
+	resolved, _ := filepath.EvalSymlinks(p.Copies) // records store folders with symbolic links resolved
 	below := func(dir string) bool { return dir != "" && strings.HasPrefix(source, dir+string(filepath.Separator)) }
 	if below(p.Copies) || below(resolved) {
-		return uploads{source + "%draft", source, true}, nil // no escaped name ends like that
+		return uploads{source + "%draft", source, true}, nil // no escaped folder name has this suffix
 	}
 
 	f, err := find()
@@ -50,7 +52,8 @@ func (p Program) uploadsOf(source string, find func() (deployment.Handle, error)
 
 var isDigest = regexp.MustCompile(`^[0-9a-f]{64}$`).MatchString
 
-// folder returns the folder of the files with a digest; "" for "".
+// folderFor returns the folder of the uploaded files with the given digest, and marks the folder as recently used. It
+// returns "" for an empty digest.
 func (u uploads) folder(digest string) (string, error) {
 	if digest == "" {
 		return "", nil
@@ -65,7 +68,8 @@ func (u uploads) folder(digest string) (string, error) {
 	return dir, nil
 }
 
-// add makes the folder for a list of files, unless contents are missing.
+// addFileList creates the folder for a list of files and returns its digest. If some contents have not been uploaded
+// yet, it returns their digests instead.
 func (u uploads) add(list api.FileList) (api.Upload, error) {
 	if len(list.Files) > template.MaxPushedEntries {
 		return api.Upload{}, api.ErrBadRequest.Errorf("take the files: there are more than %d",
@@ -105,7 +109,8 @@ func (u uploads) add(list api.FileList) (api.Upload, error) {
 	return upload, nil
 }
 
-// derive returns a folder with the files that fill writes. Equal files get the same one, because a plan depends on it.
+// deriveFolder stores the files that fill writes as a new upload, and returns its folder. Equal files always get the
+// same folder, because a plan depends on the folder's path.
 func (u uploads) derive(fill func(dir string) error) (string, error) {
 	temporary, err := os.MkdirTemp(u.dir, "new-")
 	if err != nil {
@@ -123,24 +128,25 @@ func (u uploads) derive(fill func(dir string) error) (string, error) {
 	}
 
 	digest := digestOf(list)
-	_ = os.Rename(temporary, filepath.Join(u.dir, "files-"+digest)) // it may be there already
+	_ = os.Rename(temporary, filepath.Join(u.dir, "files-"+digest)) // the folder may already exist
 	return u.folder(digest)
 }
 
+// digestOf returns the SHA-256 digest that identifies a list of files.
 func digestOf(list api.FileList) string {
-	text, _ := json.Marshal(list) // it has only texts and booleans
+	text, _ := json.Marshal(list) // the list has only strings and booleans
 	return fmt.Sprintf("%x", sha256.Sum256(text))
 }
 
-// contents returns a file for each content that the host has, by digest.
+// knownContents maps the digest of each content that this host already has to a file with that content.
 func (u uploads) contents() map[string]string {
 	known := map[string]string{}
-	own, _ := api.ListFiles(os.DirFS(u.source)) // what cannot be read is sent
+	own, _ := api.ListFiles(os.DirFS(u.source)) // the client sends whatever cannot be read here
 	for _, f := range own.Files {
 		known[f.SHA256] = filepath.Join(u.source, f.Path)
 	}
 
-	entries, _ := os.ReadDir(u.dir) // there may be none
+	entries, _ := os.ReadDir(u.dir) // the folder may not exist
 	for _, e := range entries {
 		known[e.Name()] = filepath.Join(u.dir, e.Name())
 	}
@@ -148,12 +154,12 @@ func (u uploads) contents() map[string]string {
 	return known
 }
 
-// write makes a folder at once, so that a crash leaves a whole one or none.
+// writeFolder creates dir atomically, so that a crash leaves either the complete folder or none.
 func (u uploads) write(dir string, fill func(dir string) error) error {
 	return u.stage(fill, func(temporary string) error { return os.Rename(temporary, dir) })
 }
 
-// stage fills a temporary folder, which install then moves to its place.
+// stageFolder creates a temporary folder, calls fill to write its files, and then calls install to move it into place.
 func (u uploads) stage(fill, install func(temporary string) error) error {
 	if err := os.MkdirAll(u.dir, 0o700); err != nil {
 		return err
@@ -172,6 +178,8 @@ func (u uploads) stage(fill, install func(temporary string) error) error {
 	return install(temporary)
 }
 
+// copyFiles creates the listed files in dir, and verifies their digests and total size. contents maps each digest to
+// the file to copy.
 func copyFiles(dir string, list api.FileList, contents map[string]string) error {
 	left := int64(template.MaxPushed) // a list can name one content many times
 	for _, f := range list.Files {
@@ -208,7 +216,8 @@ func copyFiles(dir string, list api.FileList, contents map[string]string) error 
 	return nil
 }
 
-// copyContent copies a file, or one byte more than limit of it, and returns the digest and size of the copy.
+// copyContent copies the file original to name, and returns the digest and the size of the copy. It copies at most
+// limit+1 bytes, so that the caller can detect a file that is too large.
 func copyContent(name string, mode fs.FileMode, original string, limit int64) (digest string, size int64, err error) {
 	in, err := os.Open(original)
 	if err != nil {
@@ -226,9 +235,10 @@ func copyContent(name string, mode fs.FileMode, original string, limit int64) (d
 	return fmt.Sprintf("%x", sum.Sum(nil)), size, errors.Join(err, out.Close())
 }
 
-// sweep removes what was not used for uploadLife.
+// removeExpired removes the uploads that have not been used for uploadRetention.
 func (u uploads) sweep() {
-	entries, _ := os.ReadDir(u.dir) // the next upload tries again, as for the errors below
+	// Errors are ignored here and below, because the next upload tries again.
+	entries, _ := os.ReadDir(u.dir)
 	for _, e := range entries {
 		if info, err := e.Info(); err == nil && time.Since(info.ModTime()) > uploadLife {
 			_ = os.RemoveAll(filepath.Join(u.dir, e.Name()))
@@ -236,7 +246,7 @@ func (u uploads) sweep() {
 	}
 }
 
-// receive stores the contents in an archive.
+// receiveArchive stores each file of a tar archive under its digest.
 func (u uploads) receive(body io.Reader) error {
 	if err := os.MkdirAll(u.dir, 0o700); err != nil {
 		return err
@@ -264,7 +274,7 @@ func (u uploads) receive(body io.Reader) error {
 	return nil
 }
 
-// keep stores one content under its digest.
+// storeContent stores one content under its digest.
 func (u uploads) keep(content io.Reader) error {
 	file, err := atomicfile.Create(u.dir, 0o600)
 	if err != nil {
@@ -280,7 +290,8 @@ func (u uploads) keep(content io.Reader) error {
 	return file.Commit(filepath.Join(u.dir, fmt.Sprintf("%x", sum.Sum(nil))))
 }
 
-// promote replaces a copy of the application with the files in a folder. What its commands wrote stays.
+// installAsSource replaces the application's folder with the given folder of uploaded files, and keeps the output of
+// the application's commands. It does nothing if the application's folder is not a copy, or if files is "".
 func (u uploads) promote(files string) error {
 	if !u.copy || files == "" {
 		return nil
@@ -294,12 +305,12 @@ func (u uploads) promote(files string) error {
 	return nil
 }
 
-// replaceSource moves a folder to the place of the source, with the output of commands. After an error, the source is
-// as it was.
+// replaceSource replaces the source folder with the folder next, and carries over the output of commands. After an
+// error, the source folder is unchanged.
 func (u uploads) replaceSource(next string) error {
 	output := filepath.Join(u.source, template.Output)
 	movedOutput := filepath.Join(next, template.Output)
-	hasMoved := os.Rename(output, movedOutput) == nil // there may be none
+	hasMoved := os.Rename(output, movedOutput) == nil // there may be no output
 
 	err := atomicfile.ReplaceDir(u.source, next)
 	if err != nil && hasMoved {
@@ -309,7 +320,7 @@ func (u uploads) replaceSource(next string) error {
 	return err
 }
 
-// uploadRoutes adds the routes by which files arrive. added learns of each complete upload.
+// addUploadRoutes adds the routes through which clients upload files. onUpload is called for each complete upload.
 func uploadRoutes(r router, find func() (uploads, error), added func(u uploads, digest string) error) {
 	reply(r, api.PostFiles, func(_ context.Context, list api.FileList) (upload api.Upload, err error) {
 		u, err := find()

@@ -14,24 +14,28 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// Gateway answers for one application of this host, whether it is deployed or not, and whether a manager runs or not.
+// Gateway answers API requests for one application of this host, whether or not the application is deployed, and
+// whether or not a manager is running.
 type Gateway struct {
 	Program
-	// Reference names the application as deployment.Host.Find takes it. For a first deployment it must be a folder.
+	// Reference identifies the application, in the form that deployment.Host.Find takes. For a first deployment it must
+	// be a folder.
 	Reference string
-	// Folder is set if Reference is never taken for the name of an application, which another folder may have.
+	// Folder is set if Reference is always a folder. Reference is then never treated as the name of an application,
+	// because an application in another folder may have that name.
 	Folder bool
-	// Waiting is a process for the first manager that is needed; nil for none.
+	// Waiting is a process that was started in advance, and becomes the first manager that is needed. It may be nil.
 	Waiting *Process
 
 	mu            sync.Mutex
-	previews      deployment.Plan // that was made last without the manager
-	digest, draft string          // see uploaded
-	attached      []func() error  // end the managers that run in this process
-	release       func()          // see hold
+	previews      deployment.Plan // the last plan that was made without the manager
+	digest, draft string          // see lastUpload
+	attached      []func() error  // stop the managers that run in this process
+	release       func()          // see holdManager
 }
 
-// Connect returns a client of the gateway in this process. disconnect ends its requests and the gateway.
+// Connect serves the gateway in this process, and returns a client for it. disconnect cancels the client's requests and
+// stops the gateway.
 func (g *Gateway) Connect() (c *client.Client, disconnect func() error) {
 	near, far := net.Pipe()
 	ended := make(chan error, 1)
@@ -42,8 +46,8 @@ func (g *Gateway) Connect() (c *client.Client, disconnect func() error) {
 	})
 }
 
-// Serve answers the requests of a connection until that is closed, see client.Over. Then it ends the managers that run
-// in this process, and returns how they ended.
+// Serve answers the requests on a connection until the connection is closed; see client.Over. It then stops the
+// managers that run in this process, and returns their errors.
 func (g *Gateway) Serve(conn net.Conn) (err error) {
 	serveOne(conn, g.routes())
 	g.replaceHold(nil)
@@ -59,6 +63,7 @@ func (g *Gateway) Serve(conn net.Conn) (err error) {
 	return err
 }
 
+// findDeployment returns the deployment that g.Reference identifies.
 func (g *Gateway) find() (deployment.Handle, error) {
 	if g.Folder {
 		return g.Options.Host().FindFolder(deployment.SplitReference(g.Reference))
@@ -66,26 +71,30 @@ func (g *Gateway) find() (deployment.Handle, error) {
 	return g.Options.Host().Find(g.Reference)
 }
 
-// files returns the folder with the files of the application as the client has them, and the name of its environment.
+// clientFiles returns the folder with the client's version of the application's files, and the name of the environment.
+// The folder is the last upload if there is one.
 func (g *Gateway) files() (dir, environment string) {
 	dir, environment = deployment.SplitReference(g.Reference)
 	_, draft := g.uploaded()
 	return cmp.Or(draft, dir), environment
 }
 
-// uploaded returns the digest and the folder of the files that the client sent last; "" if it sent none.
+// lastUpload returns the digest and the folder of the files that the client uploaded last. Both are "" if there is no
+// upload.
 func (g *Gateway) uploaded() (digest, dir string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.digest, g.draft
 }
 
+// findUploadStore returns the upload store of the gateway's application.
 func (g *Gateway) uploads() (uploads, error) {
 	source, _ := deployment.SplitReference(g.Reference)
 	return g.uploadsOf(source, g.find)
 }
 
-// added keeps the files of the client. They replace those of the application if nothing depends on these yet.
+// recordUpload remembers a complete upload as the client's files. If nothing is deployed yet, the upload is installed
+// as the application's folder instead, because nothing depends on the previous files.
 func (g *Gateway) added(u uploads, digest string) error {
 	dir, err := u.folder(digest)
 	if _, absent := g.find(); err == nil && errors.Is(absent, api.ErrNoDeployment) {
@@ -102,6 +111,7 @@ func (g *Gateway) added(u uploads, digest string) error {
 	return err
 }
 
+// newRouter returns a router with all routes of a gateway.
 func (g *Gateway) routes() router {
 	r := router{}
 	recordRoutes(r, func() (deployment.View, error) { return g.find() })
@@ -163,8 +173,8 @@ func (g *Gateway) routes() router {
 	return r
 }
 
-// forward adds a route that the manager answers. Without one, stored does, with the lock of the deployment; if that is
-// nil, the error says how to start a manager.
+// addForward adds a route that is forwarded to the manager. If no manager is running, fromStore answers instead, while
+// the deployment is locked. If fromStore is nil, the request then fails with an error that says how to start a manager.
 func forward[Q, V any](
 	r router, g *Gateway, route api.Route[Q, V], stored func(deployment.Handle, Q, func(V) error) error,
 ) {
@@ -183,7 +193,8 @@ func forward[Q, V any](
 	})
 }
 
-// ask returns the only value of a response of the manager, otherwise that of stored; see forward.
+// askManager sends a request to the manager and returns the single value of the response. If no manager is running, it
+// returns the result of fromStore; see addForward.
 func ask[Q, V any](
 	ctx context.Context, f deployment.Handle, route api.Route[Q, V], q Q, stored func() (V, error),
 ) (V, error) {
@@ -204,7 +215,8 @@ func ask[Q, V any](
 	return value, err
 }
 
-// status adds the published ports, which the manager does not know.
+// readStatus returns the status from the manager, or from the stored files if no manager is running. It adds the
+// published ports, which the manager does not know.
 func status(ctx context.Context, f deployment.Handle, q api.None) (api.Status, error) {
 	st, err := ask(ctx, f, api.GetStatus, q, f.StoredStatus)
 	if err != nil {
@@ -219,6 +231,8 @@ func status(ctx context.Context, f deployment.Handle, q api.None) (api.Status, e
 	return withPorts(st, ports), err
 }
 
+// withPorts adds the published ports, which are given by instance path, to a status. It changes the elements of
+// st.Instances in place.
 func withPorts(st api.Status, ports map[string]string) api.Status {
 	for n := range st.Instances {
 		i := &st.Instances[n]
@@ -229,14 +243,18 @@ func withPorts(st api.Status, ports map[string]string) api.Status {
 	return st
 }
 
+// explainInstance answers api.GetWhy: it explains why an instance is in its state. It uses the stored files if no
+// manager is running.
 func explainInstance(ctx context.Context, f deployment.Handle, q api.PathQuery) (api.Explanation, error) {
 	e, err := ask(ctx, f, api.GetWhy, q, func() (api.Explanation, error) { return f.ExplainStored(q.Path) })
-	if err == nil && e.Component == "" { // the answer of version 1 of the API
+	if err == nil && e.Component == "" { // this is how version 1 of the API reports an unknown instance
 		err = f.NoInstance(q.Path)
 	}
 	return e, err
 }
 
+// askCommandResult answers api.GetResult by asking the manager. If the manager is too old to support q.Now, the open
+// requests are computed from its history.
 func result(ctx context.Context, f deployment.Handle, q api.ResultQuery) ([]string, error) {
 	open, err := ask(ctx, f, api.GetResult, q, nil)
 	if !q.Now || !errors.Is(err, api.ErrOldManager) {
@@ -252,11 +270,13 @@ func result(ctx context.Context, f deployment.Handle, q api.ResultQuery) ([]stri
 	return deployment.OpenRequests(records, q.Operation, app), err
 }
 
-// letters asks a broker that roboconf did not start directly if no manager runs.
+// askDeadLetters answers api.PostLetters by asking the manager. If no manager is running, it connects directly to the
+// broker, provided that roboconf did not start that broker.
 func letters(ctx context.Context, f deployment.Handle, q api.LetterRequest) (api.Letters, error) {
 	return ask(ctx, f, api.PostLetters, q, func() (api.Letters, error) { return f.DeadLetters(ctx, q) })
 }
 
+// handleOperation answers api.PostOperation: it checks the operation and forwards it to the manager.
 func (g *Gateway) operate(ctx context.Context, q api.OperationRequest) error {
 	f, err := g.find()
 	if err != nil {
@@ -275,6 +295,7 @@ func (g *Gateway) operate(ctx context.Context, q api.OperationRequest) error {
 	return err
 }
 
+// handleFault answers api.PostFault: it checks the fault and asks the manager to inject it.
 func (g *Gateway) inject(ctx context.Context, q api.FaultRequest) error {
 	f, err := g.find()
 	if err == nil {
@@ -292,6 +313,7 @@ func (g *Gateway) inject(ctx context.Context, q api.FaultRequest) error {
 	return err
 }
 
+// handleDrift answers api.PostDrift: it checks the confirmation and asks the manager to resolve the drift.
 func (g *Gateway) resolveDrift(ctx context.Context, q api.DriftRequest) error {
 	f, err := g.find()
 	if err == nil {

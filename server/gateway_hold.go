@@ -9,14 +9,15 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
-// hold stays connected to the manager of a deployment until the gateway ends. A manager that has neither instances nor
-// clients soon removes its deployment, but a client may need minutes before its first plan, to build or send images.
+// holdManager keeps a connection to the deployment's manager open until the gateway stops. A manager that has neither
+// instances nor clients soon removes its deployment, but a client may need minutes to build or send images before its
+// first plan.
 func (g *Gateway) hold(f deployment.Handle) {
 	ctx, cancel := context.WithCancel(context.Background())
 
 	var connection sync.WaitGroup
 	connection.Go(func() {
-		// The requests of the client report a manager that has ended.
+		// The error is ignored, because the client's own requests report a manager that has exited.
 		_ = f.Manager().Events(ctx, api.EventQuery{}, func(feed.Event) error { return nil })
 	})
 
@@ -26,7 +27,8 @@ func (g *Gateway) hold(f deployment.Handle) {
 	})
 }
 
-// replaceHold ends the connection of hold, if there is one. release ends the next one; nil for none.
+// replaceHold closes the connection that holdManager opened, if there is one. It stores release as the function that
+// closes the next connection; release may be nil.
 func (g *Gateway) replaceHold(release func()) {
 	g.mu.Lock()
 	previous := g.release

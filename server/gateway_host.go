@@ -16,7 +16,7 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// hostRoutes adds the routes that also work when nothing is deployed.
+// addHostRoutes adds the routes that work even when nothing is deployed.
 func (g *Gateway) hostRoutes(r router) {
 	stream(r, api.PostRestore, g.restore)
 	reply(r, api.GetPreflight, g.preflight)
@@ -38,8 +38,9 @@ func (g *Gateway) hostRoutes(r router) {
 	})
 }
 
-// environment returns the environment of the files and the platform of its machines, if its targets may use this host.
-// On their own host, users consent by naming the environment.
+// readEnvironment reads the environment from the client's files, and returns it with the platform of its machines. It
+// fails if the environment's targets lack permission to use this host. A user who works on their own host gives that
+// permission by naming the environment.
 func (g *Gateway) environment() (e environment.Environment, p platform.Platform, err error) {
 	dir, name := g.files()
 	if e, err = environment.Read(dir, name); errors.Is(err, environment.ErrNone) {
@@ -67,12 +68,14 @@ func (g *Gateway) environment() (e environment.Environment, p platform.Platform,
 	return e, p, err
 }
 
-// trustedAs returns the name under which this host stores the permissions of the targets.
+// trustKey returns the name under which this host stores the permissions of the environment's targets.
 func (g *Gateway) trustedAs() string {
 	source, name := deployment.SplitReference(g.Reference)
 	return deployment.In(trust.Folder(source), name)
 }
 
+// handleTrust answers api.PostTrust: it permits everything that the environment's targets use on this host, and returns
+// that permission.
 func (g *Gateway) trust(context.Context, api.None) (api.Permission, error) {
 	e, err := environment.Read(g.files())
 	uploads := deployment.UploadUses(g.Options.Platforms.ForTarget(e.Target))
@@ -84,6 +87,8 @@ func (g *Gateway) trust(context.Context, api.None) (api.Permission, error) {
 	return p, deployment.TrustIn(g.Options.Root).Allow(p.Folder, p.Uses, time.Now())
 }
 
+// handlePreflight answers api.GetPreflight: it checks whether the platform of the lab or the environment has what a
+// deployment needs.
 func (g *Gateway) preflight(ctx context.Context, q api.PreflightQuery) (out api.Preflight, err error) {
 	dir, name := g.files()
 	var secrets platform.Secrets
@@ -115,7 +120,8 @@ func (g *Gateway) preflight(ctx context.Context, q api.PreflightQuery) (out api.
 	return out, nil
 }
 
-// findOrPlan returns the deployment, or the one that a push to the environment would make.
+// findOrPlanDeployment returns the existing deployment or, if there is none, the deployment that a push to the
+// environment would create.
 func (g *Gateway) findOrPlan(ctx context.Context) (deployment.Handle, error) {
 	f, err := g.find()
 	if _, name := g.files(); errors.Is(err, api.ErrNoDeployment) && name != "" {
@@ -124,7 +130,7 @@ func (g *Gateway) findOrPlan(ctx context.Context) (deployment.Handle, error) {
 	return f, err
 }
 
-// planned returns the deployment that the files would make.
+// plannedDeployment returns the deployment that the client's files would create.
 func (g *Gateway) planned(ctx context.Context) (deployment.Handle, error) {
 	l, err := g.launchOf(api.ManagerRequest{})
 	if err != nil {
@@ -136,7 +142,8 @@ func (g *Gateway) planned(ctx context.Context) (deployment.Handle, error) {
 	return deployment.Planned(ctx, l.options(g.Program, nil), app)
 }
 
-// generated returns the generated secrets. They outlive the deployment, like its volumes.
+// handleGeneratedSecrets answers api.GetGenerated with the generated secrets. Like volumes, they outlive the
+// deployment.
 func (g *Gateway) generated(ctx context.Context, _ api.None) ([]api.GeneratedSecret, error) {
 	f, err := g.find()
 	if errors.Is(err, api.ErrNoDeployment) {
@@ -153,7 +160,8 @@ func (g *Gateway) generated(ctx context.Context, _ api.None) ([]api.GeneratedSec
 	return f.Generated().List(f.Name)
 }
 
-// orphans finds the orphans of the deployment. Without one, it is known by the environment of the files.
+// findOrphans returns the orphaned resources of the deployment. If nothing is deployed, the deployment is identified by
+// the environment in the client's files.
 func (g *Gateway) orphans(ctx context.Context) ([]deployment.Orphan, error) {
 	f, err := g.findOrPlan(ctx)
 	if err != nil {
@@ -162,6 +170,7 @@ func (g *Gateway) orphans(ctx context.Context) ([]deployment.Orphan, error) {
 	return deployment.Orphans(ctx, f)
 }
 
+// handleOrphans answers api.GetOrphans with the orphaned resources of the deployment.
 func (g *Gateway) listOrphans(ctx context.Context, _ api.None, send func(api.Orphan) error) error {
 	list, err := g.orphans(ctx)
 	for _, o := range list {
@@ -172,7 +181,8 @@ func (g *Gateway) listOrphans(ctx context.Context, _ api.None, send func(api.Orp
 	return err
 }
 
-// clean looks for the orphans again, because a manager may use one by now.
+// handleClean answers api.PostClean: it removes the orphans that the request lists and allows. It searches for orphans
+// again first, because a manager may have started to use one of them.
 func (g *Gateway) clean(ctx context.Context, q api.CleanRequest) error {
 	list, err := g.orphans(ctx)
 	for _, o := range list {

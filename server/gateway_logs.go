@@ -14,10 +14,11 @@ import (
 
 var errLogRemoved = i18n.Errorf("the deployment was removed before the rest of its log was read")
 
-// reconnectEvery is how often a reader that stays looks for a manager.
+// reconnectInterval is how often a request that follows the logs looks for a new manager.
 const reconnectEvery = 500 * time.Millisecond
 
-// logs sends the lines from the manager, and those from the files if it does not run or ends.
+// handleLogs answers api.GetLogs with the lines from the manager. If no manager is running or the manager exits, it
+// sends the remaining lines from the stored files.
 func (g *Gateway) logs(ctx context.Context, q api.LogQuery, send func(api.LogLine) error) error {
 	f, err := g.find()
 	if err != nil {
@@ -43,7 +44,8 @@ func (g *Gateway) logs(ctx context.Context, q api.LogQuery, send func(api.LogLin
 	return f.StoredLogs(&q, send)
 }
 
-// followLogs outlasts managers. It ends with ctx or with the deployment.
+// followLogs streams log lines across restarts of the manager. It returns when ctx is canceled or the deployment is
+// removed.
 func followLogs(ctx context.Context, f deployment.Handle, q api.LogQuery, send func(api.LogLine) error) error {
 	for noted := false; ; {
 		err := askLogs(ctx, f, &q, func(l api.LogLine) error {
@@ -63,7 +65,7 @@ func followLogs(ctx context.Context, f deployment.Handle, q api.LogQuery, send f
 			return errLogRemoved
 		case f.IsRemoved():
 			return nil
-		case err == nil, errors.Is(err, api.ErrEnded): // the manager has ended
+		case err == nil, errors.Is(err, api.ErrEnded): // the manager has exited
 			noted = false
 		case !absent && !errors.Is(err, api.ErrUnresponsive):
 			return err
@@ -85,7 +87,8 @@ func followLogs(ctx context.Context, f deployment.Handle, q api.LogQuery, send f
 	}
 }
 
-// askLogs gets lines from the manager, and moves the query behind them.
+// streamManagerLogs sends the log lines that the manager returns. It updates q so that the next request continues after
+// these lines.
 func askLogs(ctx context.Context, f deployment.Handle, q *api.LogQuery, send func(api.LogLine) error) error {
 	return client.Stream(ctx, f.Manager(), api.GetLogs, *q, func(l api.LogLine) error {
 		q.After = l.Seq

@@ -10,13 +10,13 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
-// lost returns the applications of this host whose state folder was deleted while they ran.
+// findLostApps returns the applications of this host whose state folder was deleted while they were running.
 func (g *Gateway) lost(ctx context.Context) deployment.Lost {
 	var target map[string]string
 	if _, name := g.files(); name != "" {
 		e, _, err := g.environment()
 		if err != nil {
-			return nil // only its files say which engine to ask
+			return nil // only the environment's files say which engine to ask
 		}
 		target = e.Target
 	}
@@ -27,7 +27,8 @@ func (g *Gateway) lost(ctx context.Context) deployment.Lost {
 	return g.Options.Host().Lost(ctx, target)
 }
 
-// status returns the status of the deployment. It does not claim that there is none while its containers run.
+// handleStatus answers api.GetStatus. If the state folder was deleted but the containers are still running, the error
+// says so, instead of claiming that nothing is deployed.
 func (g *Gateway) status(ctx context.Context, q api.None) (api.Status, error) {
 	f, err := g.find()
 	if errors.Is(err, api.ErrNoDeployment) {
@@ -40,7 +41,8 @@ func (g *Gateway) status(ctx context.Context, q api.None) (api.Status, error) {
 	return status(ctx, f, q)
 }
 
-// removeLost removes the application if its state is lost. Otherwise it returns notFound.
+// removeLost removes an application whose state folder was deleted. If the application is not in that situation, it
+// returns the error notFound.
 func (g *Gateway) removeLost(
 	ctx context.Context, q api.RemovalRequest, notFound error, progress func(i18n.Text),
 ) (deployment.Handle, error) {

@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/release"
 )
 
-// launchOf describes the manager of a request. That of an environment gets the targets of the files, unless it is
-// known.
+// launchConfigFor returns the configuration of the manager that a request asks for. For an environment, the targets are
+// read from the client's files, unless the request keeps the settings of the existing deployment (Known).
 func (g *Gateway) launchOf(q api.ManagerRequest) (launch, error) {
 	l := launch{ManagerRequest: q, Root: g.Options.Root}
 	l.Source, l.Environment = deployment.SplitReference(g.Reference)
@@ -36,12 +36,13 @@ func (g *Gateway) launchOf(q api.ManagerRequest) (launch, error) {
 	return l, err
 }
 
-// isOutdated reports whether a manager is an older program than this one.
+// isOutdated reports whether a manager runs an older version of the program than this process.
 func isOutdated(st api.Status) bool {
 	return st.API < api.Version || (st.API == api.Version && st.Background && Committed().After(st.Committed))
 }
 
-// plan returns the plan of the manager. If none runs, or one that will be replaced, it makes the plan of the next one.
+// handlePlan answers api.GetPlan with the manager's plan. If no manager is running, or if the manager will be replaced,
+// the gateway itself computes the plan that the next manager would make.
 func (g *Gateway) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 	l, err := g.launchOf(api.ManagerRequest{Choices: q.Choices, Known: q.Back})
 	if err != nil {
@@ -87,6 +88,7 @@ func (g *Gateway) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 	return p, nil
 }
 
+// handleApply forwards api.PostApply to the manager, with the files that the client uploaded last.
 func (g *Gateway) apply(ctx context.Context, q api.ApplyRequest, send func(api.ApplyPart) error) error {
 	f, err := g.find()
 	if err != nil {
@@ -97,19 +99,23 @@ func (g *Gateway) apply(ctx context.Context, q api.ApplyRequest, send func(api.A
 	return f.AskOrRead(ctx, func(c *client.Client) error { return client.Stream(ctx, c, api.PostApply, q, send) }, nil)
 }
 
-// keep stores the plan that was made last; the zero value if the manager made it.
+// setLocalPlan remembers the last plan that the gateway computed itself. The zero value means that the manager made the
+// last plan.
 func (g *Gateway) keep(c deployment.Plan) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.previews = c
 }
 
+// localPlan returns the last plan, and whether the gateway computed that plan itself.
 func (g *Gateway) kept() (c deployment.Plan, there bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.previews, g.previews.Template() != nil
 }
 
+// handleRehearsal answers api.GetRehearsal. The process that made the last plan, the gateway or the manager, simulates
+// it.
 func (g *Gateway) rehearsal(ctx context.Context, q api.RehearsalQuery) (api.Rehearsal, error) {
 	if c, there := g.kept(); there {
 		return rehearse(ctx, c, q)
@@ -123,8 +129,9 @@ func (g *Gateway) rehearsal(ctx context.Context, q api.RehearsalQuery) (api.Rehe
 	return ask(ctx, f, api.GetRehearsal, q, nil)
 }
 
-// approveRestart returns an error unless the user has seen and approved the plan for which a manager is replaced. A
-// manager acts on its targets without a plan, and keeps them.
+// approveRestart returns an error unless the user has seen and approved the plan for which the manager is replaced. The
+// approval is needed in advance, because a new manager acts on its targets without a plan, and stores them. If the plan
+// is approved, the uploaded files are installed as the application's folder.
 func (g *Gateway) approveRestart(ctx context.Context, l launch) error {
 	if l.Approval == (api.Approval{}) {
 		return api.ErrRestart
@@ -153,6 +160,8 @@ func (g *Gateway) approveRestart(ctx context.Context, l launch) error {
 	return u.promote(o.Draft)
 }
 
+// handleManager answers api.PostManager: it makes sure that a manager is running, and applies the environment's listen
+// settings.
 func (g *Gateway) manage(ctx context.Context, q api.ManagerRequest, send func(api.ManagerPart) error) error {
 	l, err := g.launchOf(q)
 	if err != nil {
@@ -175,8 +184,9 @@ func (g *Gateway) manage(ctx context.Context, q api.ManagerRequest, send func(ap
 	return send(api.ManagerPart{Started: true})
 }
 
-// start makes sure that a process manages the deployment: one that does already, this one, or a new one in the
-// background. It reports whether it started one.
+// ensureManager makes sure that a process manages the deployment: an existing manager, this process, or a new process
+// in the background. A background manager that is outdated or has other targets is replaced. The result is true if a
+// manager was started.
 func (g *Gateway) start(ctx context.Context, l launch, progress func(i18n.Text)) (started bool, err error) {
 	host := g.Options.Host()
 	o := l.options(g.Program, progress)
@@ -186,7 +196,7 @@ func (g *Gateway) start(ctx context.Context, l launch, progress func(i18n.Text))
 		return false, err
 	}
 
-	managed := err == nil // otherwise deployment.Open says what is wrong
+	managed := err == nil // otherwise deployment.Open reports what is wrong
 	outdated := managed && !l.Keep && isOutdated(st)
 	retargeted := f.Domain != "" && o.Retargets(f.Record)
 	switch {
@@ -228,7 +238,8 @@ func (g *Gateway) start(ctx context.Context, l launch, progress func(i18n.Text))
 	return true, err
 }
 
-// stop prepares a deployment for a manager of this program, with the targets of a launch.
+// prepareRestart prepares a deployment for a new manager that runs this program with the targets in l. It checks the
+// user's approval and, if isManaged is set, stops the current manager and waits for it to exit.
 func (g *Gateway) stop(
 	ctx context.Context, l launch, f deployment.Handle, managed bool, progress func(i18n.Text),
 ) error {
@@ -259,7 +270,8 @@ func (g *Gateway) stop(
 	return err
 }
 
-// join adds the application of a launch to a deployment whose manager runs, and switches to its broker.
+// joinDeployment adds the application in l to a deployment whose manager is running, unless it is already part of it.
+// It then makes the manager switch to the broker in l, if l names one.
 func join(ctx context.Context, l launch, f deployment.Handle, progress func(i18n.Text)) error {
 	if err := f.CheckOptions(l.Machines, l.Recipes); err != nil {
 		return err
@@ -275,7 +287,8 @@ func join(ctx context.Context, l launch, f deployment.Handle, progress func(i18n
 		return err
 	}
 
-	choice, err := brokers.Choice(l.Broker).Complete() // credentials and files are those of this process
+	// The choice is completed here, because its credentials and files belong to this process.
+	choice, err := brokers.Choice(l.Broker).Complete()
 	if err != nil {
 		return err
 	}
@@ -287,6 +300,7 @@ func join(ctx context.Context, l launch, f deployment.Handle, progress func(i18n
 	})
 }
 
+// spawnManager starts a manager in the background and waits until it is ready. It uses g.Waiting if that is set.
 func (g *Gateway) spawn(ctx context.Context, l launch, progress func(i18n.Text)) (err error) {
 	g.mu.Lock()
 	p := g.Waiting

@@ -13,10 +13,11 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/removal"
 )
 
-// maxRestarts is how many managers may die during one removal.
+// maxRestarts is how many times a removal is retried after its manager has died.
 const maxRestarts = 3
 
-// remove removes the application, by its manager if one runs or is needed.
+// handleRemoval answers api.PostRemoval: it removes the application. The manager does the work if one is running or is
+// needed.
 func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(api.RemovalPart) error) error {
 	var result api.Removal
 	progress := removalProgress(&result, send)
@@ -56,7 +57,7 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 
 	if q.Images && (err == nil || errors.Is(err, api.ErrNoDeployment)) {
 		if f, invalid := g.planned(ctx); invalid == nil {
-			_ = f.RemoveImages(ctx) // a server without an engine has none
+			_ = f.RemoveImages(ctx) // a server without an engine has no images
 		}
 	}
 
@@ -81,24 +82,25 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 	return cmp.Or(send(api.RemovalPart{Removed: &result}), err)
 }
 
-// removalProgress returns a function that sends the progress of a removal, and notes the recipes that failed.
+// removalProgress returns a function that sends the progress of a removal to the client, and records failed recipes in
+// result.
 func removalProgress(result *api.Removal, send func(api.RemovalPart) error) removal.Progress {
 	return func(r api.Report) {
 		if r.Unclean != "" {
 			result.Unclean = append(result.Unclean, r.Unclean)
 		}
-		_ = send(api.RemovalPart{Text: r.Text}) // a client that has ended cancels the context
+		_ = send(api.RemovalPart{Text: r.Text}) // the context is canceled if the client disconnects
 	}
 }
 
-// launchFor describes the manager of a deployment as it is.
+// existingLaunchConfig returns the configuration for a manager that keeps the current settings of a deployment.
 func (g *Gateway) launchFor(f deployment.Handle) launch {
 	known := api.ManagerRequest{Known: true}
 	return launch{ManagerRequest: known, Root: g.Options.Root, Source: f.Source, Environment: f.Environment}
 }
 
-// manageForRecipes starts the manager of an environment that needs one. If that fails, deployment.Host.Down says that
-// recipes are skipped.
+// startManagerForRemoval starts the manager of an environment if one is needed to run the stop and undeploy recipes. If
+// that fails, deployment.Host.Down reports that the recipes are skipped.
 func (g *Gateway) manageForRecipes(ctx context.Context, f deployment.Handle, progress func(i18n.Text)) {
 	if !f.NeedsManagerToEnd(time.Now()) {
 		return

@@ -9,7 +9,8 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
-// siteRoutes adds the routes for tokens, links and the port, which only a manager answers.
+// addSiteRoutes adds the routes for tokens, links and the TCP port. They are forwarded, because only a manager can
+// answer them.
 func (g *Gateway) siteRoutes(r router) {
 	forward(r, g, api.PostLink, nil)
 	forward(r, g, api.GetTokens, nil)
@@ -21,8 +22,8 @@ func (g *Gateway) siteRoutes(r router) {
 	forward(r, g, api.PostTunnel, nil)
 }
 
-// applyListen makes the manager listen as the environment of its first application says. Only a gateway does that, so
-// files that come with a token open no port.
+// applyListenSettings makes the manager listen on TCP as configured in the environment of the deployment's first
+// application. Only a gateway does this, so that files uploaded with a token cannot open a port.
 func (g *Gateway) applyListen(ctx context.Context, f deployment.Handle, progress func(i18n.Text)) error {
 	if f.Environment == "" || f.Name != f.Stored.Name {
 		return nil
@@ -35,7 +36,8 @@ func (g *Gateway) applyListen(ctx context.Context, f deployment.Handle, progress
 
 	wanted := api.ListenSettings(e.Web)
 	l, err := ask(ctx, f, api.GetListen, api.None{}, nil)
-	if l.ListenSettings == wanted && l.Problem == "" { // also a site that cannot be read, and is not wanted
+	// This also covers a site whose files cannot be read, if no port is wanted.
+	if l.ListenSettings == wanted && l.Problem == "" {
 		return nil
 	}
 

@@ -14,14 +14,15 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// volumes are those of an environment, or of this host.
+// volumeStores gives access to the volumes of an environment or of this host.
 type volumes struct {
 	engine  platform.VolumeStore // nil if there are no containers
 	clouds  []removal.CloudVolume
 	release func()
 }
 
-// volumes opens the volumes of the environment, otherwise those of this host. The caller must call release.
+// openVolumeStores connects to the places that hold the environment's volumes, or this host's volumes if there is no
+// environment. The caller must call release.
 func (g *Gateway) volumes(ctx context.Context) (v volumes, err error) {
 	var e environment.Environment
 	remote := false
@@ -29,7 +30,7 @@ func (g *Gateway) volumes(ctx context.Context) (v volumes, err error) {
 		if e, err = environment.Read(dir, name); err != nil {
 			return v, err
 		}
-		p, _ := g.Options.Platforms.ForEnvironment(e.Target) // an engine can be asked without that
+		p, _ := g.Options.Platforms.ForEnvironment(e.Target) // an engine can be queried even if this fails
 		remote = p.Regional || (p.HostsStay && p.Remote)
 	}
 
@@ -66,6 +67,7 @@ func (g *Gateway) volumes(ctx context.Context) (v volumes, err error) {
 	return v, nil
 }
 
+// handleVolumes answers api.GetVolumes with the volumes and their owners.
 func (g *Gateway) listVolumes(ctx context.Context, _ api.None) ([]api.Volume, error) {
 	v, err := g.volumes(ctx)
 	if err != nil {
@@ -91,11 +93,11 @@ func (g *Gateway) describeVolumes(ctx context.Context, v volumes) (list []api.Vo
 	if dir, _ := g.files(); dir != "" && len(list) > 0 {
 		var missing error
 		if f, missing = g.find(); errors.Is(missing, api.ErrNoDeployment) {
-			f, _ = g.planned(ctx) // without that, none is its own
+			f, _ = g.planned(ctx) // if this fails, no volume counts as the application's own
 		}
 	}
 
-	known, _ := g.Options.Host().List() // some may be damaged
+	known, _ := g.Options.Host().List() // some deployments may be damaged
 	me := g.Options.Host().User()
 	for i := range list {
 		list[i] = withOwner(list[i], me, f.Record, known)
@@ -104,8 +106,8 @@ func (g *Gateway) describeVolumes(ctx context.Context, v volumes) (list []api.Vo
 	return list, err
 }
 
-// withOwner says whose a volume is, for a user with some deployments who asks about one application. Volumes of earlier
-// releases name only their deployment.
+// withOwner fills in who owns a volume, from the viewpoint of the user me, who has the known deployments and asks about
+// one application. Volumes that older versions created are labeled only with their deployment.
 func withOwner(v api.Volume, me platform.User, asked deployment.Record, known []deployment.Record) api.Volume {
 	for _, f := range append(slices.Clip(known), asked) {
 		if v.Owner == "" && !v.Cloud && f.Domain == v.Deployment && f.Name == v.App {
@@ -119,7 +121,8 @@ func withOwner(v api.Volume, me platform.User, asked deployment.Record, known []
 	inLab := asked.Environment == ""
 	byName := asked.Domain != "" && v.Deployment == asked.Domain && (!inLab || v.App == asked.Name)
 
-	// The deployment is not known after one with --domain, nor is the name while the descriptor is invalid.
+	// The folder also identifies a volume, because the domain is unknown after a deployment with --domain, and the name
+	// is unknown while the descriptor is invalid.
 	byFolder := inLab && v.Environment == "" && v.Owner == me.ID && v.Source == asked.Source &&
 		(asked.Name == "" || asked.Name == v.App)
 	v.Own = byName || byFolder
@@ -128,6 +131,8 @@ func withOwner(v api.Volume, me platform.User, asked deployment.Record, known []
 	return v
 }
 
+// handleVolumeRemoval answers api.PostVolumeRemoval: it removes the named volumes and sends the name of each. After the
+// last volume of a lab, it also removes the lab's generated passwords.
 func (g *Gateway) removeVolumes(ctx context.Context, q api.VolumeRemovalRequest, send func(string) error) error {
 	v, err := g.volumes(ctx)
 	if err != nil {
@@ -135,7 +140,8 @@ func (g *Gateway) removeVolumes(ctx context.Context, q api.VolumeRemovalRequest,
 	}
 	defer v.release()
 
-	var f deployment.Record // with what protects the environment: nothing needs to be deployed
+	// The record has just enough to find out whether the environment is protected, so nothing needs to be deployed.
+	var f deployment.Record
 	f.Source, f.Environment = g.files()
 	if err := confirm(ctx, f, i18n.Textf("remove the volumes %s", strings.Join(q.Names, ", "))); err != nil {
 		return err
@@ -161,7 +167,7 @@ func (g *Gateway) removeVolumes(ctx context.Context, q api.VolumeRemovalRequest,
 		if err := v.remove(ctx, name); err != nil {
 			return err
 		}
-		_ = send(name) // a client that has ended cancels ctx
+		_ = send(name) // ctx is canceled if the client disconnects
 	}
 
 	if ownLeft || !ownNamed || f.Source == "" || f.Environment != "" { // hosts of an environment may have more data
@@ -183,6 +189,7 @@ func (g *Gateway) removePasswords(ctx context.Context) error {
 
 var errNoFreeVolume = i18n.Errorf("the application has no such volume in this environment, or a machine uses it")
 
+// removeVolume removes the named volume from the cloud, the host or the engine that has it.
 func (v volumes) remove(ctx context.Context, name string) error {
 	switch i := slices.IndexFunc(v.clouds, func(one removal.CloudVolume) bool { return one.Name == name }); {
 	case i >= 0:

@@ -11,8 +11,8 @@ import (
 	"github.com/roboconf/workbench/server/web"
 )
 
-// Historical returns the handler of the historical interface, with the rules of safety. Applications from templates
-// have no file of the environment, so they are protected if the oldest application is.
+// Historical returns the handler of the historical REST interface, with the safety rules applied. Applications that
+// were created from templates have no environment file, so they are protected if the oldest application is protected.
 func Historical(d *deployment.Running, guard *web.Guard) http.Handler {
 	return historical.New(d, guard, func(ctx context.Context, f deployment.Record, op manager.Op) error {
 		caller := api.CallerOf(ctx)

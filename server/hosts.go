@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
-// giveUp gives up a host, after the confirmation that its environment wants.
+// giveUpHost makes the deployment give up a lost host, after checking the confirmation that the environment requires.
 func giveUp(ctx context.Context, d *deployment.Running, q api.LostHostRequest) (api.LostHost, error) {
 	machine, err := d.MachineOn(q.Host)
 	if err == nil {
@@ -23,6 +23,7 @@ func giveUp(ctx context.Context, d *deployment.Running, q api.LostHostRequest) (
 	return d.GiveUp(ctx, machine)
 }
 
+// handleLostHost forwards api.PostLostHost to the manager.
 func (g *Gateway) giveUp(ctx context.Context, q api.LostHostRequest) (api.LostHost, error) {
 	f, err := g.find()
 	if err != nil {

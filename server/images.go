@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
-// imageRoutes adds the routes by which one server gets its images.
+// addImageRoutes adds the routes through which a single-server environment receives its images.
 func imageRoutes(r router, find func(context.Context) (deployment.Handle, error)) {
 	reply(r, api.PostImageOffer, func(ctx context.Context, q api.ImageOffer) (api.ImageNeed, error) {
 		f, err := find(ctx)

@@ -17,23 +17,24 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// listener serves requests on a socket.
+// socketServer serves HTTP requests on a unix socket.
 type listener struct {
 	http *http.Server
 	stop context.CancelFunc
 	work sync.WaitGroup
-	open atomic.Int64 // connections
+	open atomic.Int64 // the number of open connections
 
 	unix   *net.UnixListener
-	socket fs.FileInfo // of the listener
+	socket fs.FileInfo // identifies the listener's socket file
 }
 
 // Connected reports whether a client is connected.
 func (s *listener) Connected() bool { return s.open.Load() > 0 }
 
+// trackConnection counts the open connections. It is the server's ConnState hook.
 func (s *listener) count(_ net.Conn, state http.ConnState) {
 	switch state {
-	case http.StateNew: // net/http calls it before Serve can return
+	case http.StateNew: // net/http reports this state before Serve can return
 		s.open.Add(1)
 		s.work.Add(1)
 	case http.StateClosed: // after the last response
@@ -42,10 +43,10 @@ func (s *listener) count(_ net.Conn, state http.ConnState) {
 	}
 }
 
-// listen opens a socket that only this user can use. A socket that a dead program left is replaced; if a program
-// answers there, it returns an error.
+// listenUnix serves routes on a socket that only the current user can use. It replaces a socket that a dead process
+// left behind, but returns an error if a process still answers there.
 func listen(path string, routes http.Handler) (*listener, error) {
-	ctx, stop := context.WithCancel(context.Background()) // for the lifetime of the server, which Close ends
+	ctx, stop := context.WithCancel(context.Background()) // lasts until Close is called
 	s := &listener{stop: stop, http: &http.Server{
 		Handler:           routes,
 		ReadHeaderTimeout: ioTimeout,
@@ -66,14 +67,14 @@ func listen(path string, routes http.Handler) (*listener, error) {
 	return s, nil
 }
 
-// ListensAt reports whether a path is the socket of the server. It is not after the file was deleted or replaced.
+// ListensAt reports whether path is the server's socket. It is false once the file has been deleted or replaced.
 func (s *listener) ListensAt(path string) bool {
 	now, err := os.Stat(path)
 	return err == nil && os.SameFile(now, s.socket)
 }
 
-// Move listens on a new socket, like listen, instead of the previous one. Responses in progress continue. It must not
-// be called at the same time as ListensAt or Close.
+// Move listens on a new socket, as listenUnix does, and closes the previous one. Responses in progress continue. Move
+// must not be called concurrently with ListensAt or Close.
 func (s *listener) Move(path string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return i18n.Errorf("make the folder of the socket: %w", err)
@@ -100,13 +101,14 @@ func (s *listener) Move(path string) error {
 	}
 
 	if s.unix != nil {
-		s.unix.SetUnlinkOnClose(false) // its path may be that of the new socket
+		s.unix.SetUnlinkOnClose(false) // the new socket may have the same path
 		_ = s.unix.Close()
 	}
 
 	s.unix = unix
 	s.socket = socket
-	s.work.Go(func() { _ = s.http.Serve(released{unix}) }) // until the listener is closed
+	// Serve returns when the listener is closed.
+	s.work.Go(func() { _ = s.http.Serve(released{unix}) })
 
 	return nil
 }
@@ -114,24 +116,25 @@ func (s *listener) Move(path string) error {
 // closeTimeout is how long a client may take to read the end of its response when the server closes.
 const closeTimeout = time.Second
 
-// Close ends every response, waits for that, and removes the socket.
+// Close cancels all requests, waits for their handlers to return, and removes the socket.
 func (s *listener) Close() {
 	s.stop()
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 
 	if s.http.Shutdown(ctx) != nil {
-		_ = s.http.Close() // of the clients that do not read
+		_ = s.http.Close() // disconnects the clients that do not read
 	}
 
 	s.work.Wait()
 }
 
+// connKey is the context key for the net.Conn of a request.
 type connKey struct{}
 
-// abandoned reports whether the client closed its connection before the request was read, as it does when the server
-// was suspended. The context of the request only ends later. A write to a unix socket without a peer fails with EPIPE,
-// see unix(7), even if it is empty.
+// isAbandoned reports whether the client closed its connection before the request was read, which happens when the
+// server was suspended. The request's context is only canceled later, so an empty write is used as the test: a write to
+// a unix socket without a peer fails with EPIPE even if it is empty, see unix(7).
 func abandoned(req *http.Request) bool {
 	conn, ok := req.Context().Value(connKey{}).(net.Conn)
 	if !ok {
@@ -142,10 +145,10 @@ func abandoned(req *http.Request) bool {
 	return err != nil
 }
 
-// serveOne answers the requests of a connection with HTTP/2, until the connection is closed and its handlers have
-// ended.
+// serveHTTP2 answers the requests on one connection with HTTP/2. It returns when the connection is closed and all
+// handlers have returned.
 func serveOne(conn net.Conn, handler http.Handler) {
-	var handlers sync.RWMutex // held for reading by each of them
+	var handlers sync.RWMutex // each running handler holds a read lock
 	s := &http.Server{Protocols: new(http.Protocols), ErrorLog: log.New(io.Discard, "", 0)}
 	s.Protocols.SetUnencryptedHTTP2(true)
 	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
@@ -160,7 +163,7 @@ func serveOne(conn net.Conn, handler http.Handler) {
 	handlers.Lock()
 }
 
-// serveConn lets a server answer one connection, until that is closed or taken over by a handler.
+// serveConn makes s serve a single connection. It returns when the connection is closed or hijacked by a handler.
 func serveConn(s *http.Server, conn net.Conn) {
 	l := &oneListener{conn: make(chan net.Conn, 1), address: conn.LocalAddr()}
 	l.conn <- conn
@@ -172,15 +175,16 @@ func serveConn(s *http.Server, conn net.Conn) {
 		}
 	}
 
-	_ = s.Serve(l) // until the connection is closed
+	_ = s.Serve(l) // returns when the connection is closed
 }
 
-// oneListener accepts what a channel has.
+// singleConnListener is a net.Listener that accepts the one connection in its channel.
 type oneListener struct {
 	conn    chan net.Conn
 	address net.Addr
 }
 
+// Accept returns the connection on the first call. The next call blocks until the channel is closed, and then fails.
 func (l *oneListener) Accept() (net.Conn, error) {
 	if conn, open := <-l.conn; open {
 		return conn, nil

@@ -25,19 +25,20 @@ import (
 	"github.com/roboconf/workbench/server/picture"
 )
 
-// Program describes this program to the servers.
+// Program describes this executable to gateways and managers.
 type Program struct {
 	Version string
-	// Options has what all deployments of this host share: its root, platforms, brokers, agent, secrets and trust.
+	// Options has the settings that all deployments of this host share: the root folder, platforms, brokers, agent,
+	// secrets and trust.
 	Options deployment.Options
 	// Manage is the command that calls RunManager.
 	Manage []string
-	// Copies is the folder below which applications are copies of those on other hosts.
+	// Copies is the folder that holds copies of applications whose originals are on other hosts.
 	Copies string
 }
 
-// Committed returns the time of the commit that this program was built from; zero if that is not known. It orders
-// programs with one version of the API.
+// Committed returns the time of the commit that this program was built from, or zero if it is unknown. It tells which
+// of two programs with the same API version is newer.
 var Committed = sync.OnceValue(func() (at time.Time) {
 	if info, known := debug.ReadBuildInfo(); known {
 		for _, s := range info.Settings {
@@ -50,9 +51,10 @@ var Committed = sync.OnceValue(func() (at time.Time) {
 	return at
 })
 
-// built is when the file of this program was written. Clients of version 1 of the API replace a manager by it.
+// buildTime returns the modification time of this program's executable. Clients with version 1 of the API use it to
+// decide whether to replace a manager.
 var built = sync.OnceValue(func() time.Time {
-	self, _ := os.Executable() // Stat fails then
+	self, _ := os.Executable() // if this fails, Stat fails too
 	info, err := os.Stat(self)
 	if err != nil {
 		return time.Time{}
@@ -61,29 +63,29 @@ var built = sync.OnceValue(func() time.Time {
 	return info.ModTime().UTC().Truncate(time.Second)
 })
 
-// managerServer answers for the deployment that this process manages.
+// managerServer answers API requests for the deployment that this process manages.
 type managerServer struct {
 	first      *deployment.Running
 	program    Program
-	background bool // the process does nothing else
-	onTCP      bool // see network
+	background bool // the process runs only the manager
+	onTCP      bool // see tcpHandler
 	shared     *shared
 	site       *lazySite
 }
 
-// shared has what a manager computes once for all its readers.
+// sharedViews holds what a manager computes once for all its readers.
 type shared struct {
 	pictures picture.Cache
 	tracker  updates.Tracker
 }
 
-// Handler returns the handler of a manager, whose program has a version.
+// Handler returns the HTTP handler of the manager of d. version is the program version that the manager reports.
 func Handler(d *deployment.Running, version string) http.Handler {
 	m := managerServer{first: d, program: Program{Version: version}}
 	return m.withSite(slog.New(slog.DiscardHandler))
 }
 
-// ServeHTTP answers for the application that the path names, otherwise for the first one.
+// ServeHTTP routes a request to the application that its path names, or to the first application if it names none.
 func (m managerServer) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	name, path := api.SplitPath(req.URL)
 	req = req.Clone(req.Context())
@@ -92,7 +94,7 @@ func (m managerServer) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 
 	d, err := m.first.Of(cmp.Or(name, m.first.Current().Stored.Name))
 	if g, _ := api.GrantOf(req.Context()); g.Application != "" && errors.Is(err, api.ErrNoApplication) {
-		err = api.ErrNoApplication.With("name", name) // without the names of the others
+		err = api.ErrNoApplication.With("name", name) // does not reveal the names of the other applications
 	}
 
 	if err != nil {
@@ -104,13 +106,14 @@ func (m managerServer) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	m.routes(managed{d, u, &m.shared.tracker}).ServeHTTP(w, req)
 }
 
-// managed is an application that this process manages.
+// managedApp is one application that this process manages. Its methods answer the requests about that application.
 type managed struct {
 	*deployment.Running
 	uploads uploads
 	tracker *updates.Tracker
 }
 
+// addPlanRoutes adds the routes for uploading files, and for making, applying and following plans.
 func (d managed) planRoutes(r router) {
 	uploadRoutes(r, func() (uploads, error) { return d.uploads, nil }, func(uploads, string) error { return nil })
 	reply(r, api.GetPlan, d.plan)
@@ -126,6 +129,7 @@ func (d managed) planRoutes(r router) {
 	})
 }
 
+// newRouter returns a router with all routes of a manager for one application.
 func (m managerServer) routes(d managed) router {
 	r := router{}
 	recordRoutes(r, func() (deployment.View, error) { return d.Running, nil })
@@ -182,18 +186,19 @@ func (m managerServer) routes(d managed) router {
 	return r
 }
 
+// readStatus returns the status of an application, with the version and the socket of this manager.
 func (m managerServer) status(d managed) api.Status {
 	st := d.Status()
 	st.API = api.Version
 	st.Version = m.program.Version
 	st.Background = m.background
 	st.Committed, st.Built = Committed(), built()
-	st.Socket, _ = d.Current().Socket() // the manager makes an unreadable one again
+	st.Socket, _ = d.Current().Socket() // the manager recreates the socket if its path is unreadable
 
 	return st
 }
 
-// recordRoutes adds the routes that managers and gateways answer in the same way, from the record of a deployment.
+// addRecordRoutes adds the routes that managers and gateways answer in the same way, from the deployment's record.
 func recordRoutes(r router, find func() (deployment.View, error)) {
 	reply(r, api.GetApplications, with(find, func(ctx context.Context, view deployment.View, _ api.None) (
 		list []api.Application, _ error,
@@ -232,7 +237,7 @@ func recordRoutes(r router, find func() (deployment.View, error)) {
 	})
 }
 
-// with returns a handler that finds the deployment first.
+// withFound returns a handler that calls find, and passes the deployment that was found to answer.
 func with[D, Q, V any](
 	find func() (D, error), answer func(context.Context, D, Q) (V, error),
 ) func(context.Context, Q) (V, error) {
@@ -245,7 +250,7 @@ func with[D, Q, V any](
 	}
 }
 
-// sendHistory sends the records of a query, the oldest first. read returns the newest first.
+// sendHistory sends the history records that match a query, oldest first. read must return them newest first.
 func sendHistory(
 	q api.HistoryQuery, read func(store.Query) ([]store.Record, error), send func(api.Record) error,
 ) error {
@@ -264,13 +269,16 @@ func sendHistory(
 	return err
 }
 
+// handleUsage answers api.GetUsage with the resource usage that the agents measure.
 func (d managed) usage(ctx context.Context, _ api.None) (api.Usage, error) {
 	return d.Manager().Usage(ctx, d.Name), nil
 }
 
+// handleStarted answers api.GetStarted: it waits until all instances are started. The result is false if the deployment
+// is stuck.
 func (d managed) started(ctx context.Context, _ api.None) (bool, error) {
 	err := d.Started(ctx)
-	d.Manager().WriteReports() // the client reads them next
+	d.Manager().WriteReports() // the client reads the reports next
 	if errors.Is(err, api.ErrStuck) {
 		return false, nil
 	}
@@ -278,6 +286,8 @@ func (d managed) started(ctx context.Context, _ api.None) (bool, error) {
 	return true, err
 }
 
+// handleResult answers api.GetResult: it waits for the state changes that a command requested, and returns the requests
+// that are still unfulfilled. With q.Now, it does not wait.
 func (d managed) result(ctx context.Context, q api.ResultQuery) ([]string, error) {
 	found, err := d.Manager().History(store.Query{App: d.Name, Operation: q.Operation, Limit: math.MaxInt})
 	if err != nil {
@@ -300,6 +310,8 @@ func (d managed) result(ctx context.Context, q api.ResultQuery) ([]string, error
 	return d.AwaitRequests(ctx, records, q.Operation)
 }
 
+// handleAttend answers api.GetAttend: it registers the client as attached until the client disconnects or the
+// application is removed. The value sent says whether the client is the first one.
 func (d managed) attach(ctx context.Context, _ api.None, send func(bool) error) error {
 	first, detach := d.Attach()
 	defer detach()
@@ -315,6 +327,7 @@ func (d managed) attach(ctx context.Context, _ api.None, send func(bool) error) 
 	return nil
 }
 
+// handleOperation answers api.PostOperation: it checks the operation, executes it and logs it as an action.
 func (d managed) operate(ctx context.Context, q api.OperationRequest) error {
 	op, err := checkOperation(ctx, d.Current().Record, q)
 	if err != nil {
@@ -323,6 +336,7 @@ func (d managed) operate(ctx context.Context, q api.OperationRequest) error {
 	return d.Audit(ctx, operation.Words(op), func() error { return d.Do(ctx, op) })
 }
 
+// handleFault answers api.PostFault: it checks the fault, injects it and logs it as an action.
 func (d managed) inject(ctx context.Context, q api.FaultRequest) error {
 	f, err := checkFault(ctx, d.Current().Record, q)
 	if err != nil {
@@ -331,6 +345,8 @@ func (d managed) inject(ctx context.Context, q api.FaultRequest) error {
 	return d.Audit(ctx, "fault "+q.Fault, func() error { return d.Break(ctx, f) })
 }
 
+// handleJoin answers api.PostApplication: it adds an application to the deployment, either from uploaded files or from
+// a folder on the manager's host.
 func (d managed) join(ctx context.Context, q api.JoinRequest) error {
 	if (q.Files == "") == (q.Source == "") {
 		return api.ErrBadRequest.Errorf("add an application: give either source or files")
@@ -355,17 +371,20 @@ func (d managed) join(ctx context.Context, q api.JoinRequest) error {
 	return d.Join(q.Source)
 }
 
+// handleBrokerSwitch answers api.PostBroker: it moves the deployment to another broker.
 func (d managed) switchBroker(ctx context.Context, q api.BrokerRequest, send func(api.Report) error) error {
 	choice := brokers.Choice(q.Broker)
 	return d.Audit(ctx, "use the broker "+string(choice.Redacted()), func() error {
-		progress := func(text i18n.Text) { _ = send(api.Report{Text: text}) } // it continues without the client
+		// The switch continues if the client disconnects.
+		progress := func(text i18n.Text) { _ = send(api.Report{Text: text}) }
 		return d.Brokers().Switch(ctx, choice, progress)
 	})
 }
 
+// handleDown answers api.PostDown: it checks the confirmation and removes the application.
 func (d managed) down(ctx context.Context, _ api.None, send func(api.Report) error) error {
 	if err := checkRemoval(ctx, d.Running, false); err != nil {
 		return err
 	}
-	return d.RequestDown(ctx, func(r api.Report) { _ = send(r) }) // it continues without the client
+	return d.RequestDown(ctx, func(r api.Report) { _ = send(r) }) // the removal continues without the client
 }

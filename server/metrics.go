@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/price"
 )
 
-// operatingRoutes adds the routes for those who run the manager.
+// addMaintenanceRoutes adds the routes for health checks, metrics and backups of the manager.
 func (m managerServer) operatingRoutes(r router, d managed) {
 	reply(r, api.GetHealth, d.health)
 	reply(r, api.GetMetrics, m.metrics)
@@ -27,7 +27,8 @@ func (m managerServer) operatingRoutes(r router, d managed) {
 // healthTimeout is how long the event loop may take to handle an event.
 const healthTimeout = 3 * time.Second
 
-// health names the part that does not work, but no reason, because anyone may ask.
+// handleHealth answers api.GetHealth. An error names the part that does not work but gives no reason, because the route
+// needs no token.
 func (d managed) health(ctx context.Context, _ api.None) (api.Health, error) {
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
@@ -51,18 +52,21 @@ func (d managed) health(ctx context.Context, _ api.None) (api.Health, error) {
 	return api.Health{Healthy: true}, nil
 }
 
+// isBrokerReady reports whether the broker is connected and accepts messages.
 func brokerWorks(s bus.State) bool { return s.Status == bus.Ready && s.Blocked == "" }
 
-// exposition has metrics in the text format 0.0.4 of Prometheus, which wants the lines of one name together. The tests
-// read it with the parser of Prometheus, expfmt.
+// metricsWriter collects metrics in the Prometheus text format 0.0.4, which requires all lines of one metric to be
+// adjacent. The tests read the output with expfmt, the Prometheus parser.
 type exposition struct {
 	names []string
+	// the lines of each metric in names
 	texts [][]byte
 }
 
 var escapeLabel = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
-// add adds a sample. A name that ends with _total is a counter. labels are names and values in turn.
+// addSample adds a sample of a metric. A name that ends with _total is a counter, and any other name is a gauge. labels
+// alternates between names and values.
 func (e *exposition) add(name, help string, value float64, labels ...string) {
 	at := slices.Index(e.names, name)
 	if at < 0 {
@@ -96,7 +100,8 @@ func oneIf(holds bool) float64 {
 	return 0
 }
 
-// metrics returns those of the manager with all its applications, or only those of the application of a token.
+// handleMetrics answers api.GetMetrics with the metrics of the manager and of all its applications. A token that is
+// limited to one application gets only the metrics of that application.
 func (m managerServer) metrics(ctx context.Context, _ api.None) (api.Bytes, error) {
 	var e exposition
 	grant, _ := api.GrantOf(ctx)
@@ -115,6 +120,7 @@ func (m managerServer) metrics(ctx context.Context, _ api.None) (api.Bytes, erro
 	return slices.Concat(e.texts...), nil
 }
 
+// addInstances adds the metrics that count the instances and agents of an application by state.
 func (e *exposition) addInstances(app api.App) {
 	var connected, unreachable, unknown, failed float64
 	for _, st := range app.Statuses {
@@ -144,6 +150,7 @@ func (e *exposition) addInstances(app api.App) {
 	e.add("agents", help, unknown, "application", app.Name, "state", "unknown")
 }
 
+// addActivity adds the metrics about the rollouts, alarms and rules of an application.
 func (e *exposition) addActivity(app api.App) {
 	r := app.Rollout
 	of := []string{"application", app.Name}
@@ -162,6 +169,7 @@ func (e *exposition) addActivity(app api.App) {
 	e.add("rules_frozen", "1 while the rules are frozen.", oneIf(app.Automation.Frozen), of...)
 }
 
+// addCosts adds the metrics about the monthly cost of an application's machines.
 func (e *exposition) addCosts(app string, b price.Bill) {
 	if b.Currency != "" {
 		e.add("monthly_cost", "What the existing machines cost, as far as prices are known.", b.Month,
@@ -173,6 +181,7 @@ func (e *exposition) addCosts(app string, b price.Bill) {
 	}
 }
 
+// addManager adds the metrics about the manager's process, broker and store.
 func (e *exposition) addManager(m managerServer) {
 	running := m.first.Manager()
 	events := m.first.Feed()
@@ -188,7 +197,8 @@ func (e *exposition) addManager(m managerServer) {
 		e.add("store_bytes", "Size of the database.", float64(size))
 	}
 
-	read := []metrics.Sample{ // the difference of the first two is what runtime/debug.SetMemoryLimit limits
+	// The difference between the first two samples is the amount that runtime/debug.SetMemoryLimit limits.
+	read := []metrics.Sample{
 		{Name: "/memory/classes/total:bytes"},
 		{Name: "/memory/classes/heap/released:bytes"},
 		{Name: "/sched/goroutines:goroutines"},

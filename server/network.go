@@ -13,14 +13,15 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// network returns the handler for clients with tokens. They have no gateway, so it also answers those routes of a
-// gateway that a manager can answer about itself.
+// tcpHandler returns the handler for clients that connect with a token. These clients have no gateway, so the handler
+// also serves those gateway routes that a manager can answer about itself.
 func (m managerServer) network() http.Handler {
 	m.onTCP = true
 	return m
 }
 
-// networkRoutes adds the routes of a gateway.
+// addTCPRoutes adds the routes that a gateway would otherwise answer. The routes that only a gateway can answer fail
+// with api.ErrNeedsHost.
 func (m managerServer) networkRoutes(r router, d managed) {
 	for _, e := range api.Routes() {
 		if e.Traits&api.GatewayOnly != 0 {
@@ -31,7 +32,8 @@ func (m managerServer) networkRoutes(r router, d managed) {
 	reply(r, api.GetStatus, func(ctx context.Context, _ api.None) (api.Status, error) {
 		ctx, cancel := context.WithTimeout(ctx, api.AnswerTimeout)
 		defer cancel()
-		ports, _ := deployment.Published(ctx, d.Current()) // states matter most when the engine does not answer
+		// The error is ignored, because the states matter most when the engine does not answer.
+		ports, _ := deployment.Published(ctx, d.Current())
 		return withPorts(m.status(d), ports), nil
 	})
 
@@ -44,7 +46,8 @@ func (m managerServer) networkRoutes(r router, d managed) {
 	})
 }
 
-// remove is Gateway.remove inside the manager. That ends with its last application, and cannot see to volumes then.
+// handleRemoval is the counterpart of Gateway.handleRemoval inside the manager. A manager exits when its last
+// application is removed, so it cannot handle the volumes of that application.
 func (d managed) remove(ctx context.Context, q api.RemovalRequest, send func(api.RemovalPart) error) error {
 	f := d.Current()
 	last := len(f.More) == 0
@@ -55,7 +58,8 @@ func (d managed) remove(ctx context.Context, q api.RemovalRequest, send func(api
 	if len(q.Lost) > 0 || (q.Volumes && last) {
 		return i18n.Errorf("give up hosts, or remove the volumes of the last application: %w", api.ErrNeedsHost)
 	}
-	if last && slices.ContainsFunc(d.Statuses(), isSilent) { // the manager sweeps those after its last response
+	// The manager only cleans up such machines after its last response.
+	if last && slices.ContainsFunc(d.Statuses(), isSilent) {
 		return i18n.Errorf("remove the last application while agents do not answer: %w", api.ErrNeedsHost)
 	}
 
@@ -80,12 +84,14 @@ func (d managed) remove(ctx context.Context, q api.RemovalRequest, send func(api
 	return cmp.Or(send(api.RemovalPart{Removed: &removal}), err)
 }
 
+// isSilentMachine reports whether an instance is a machine whose agent does not answer.
 func isSilent(st manager.Status) bool {
 	return st.Machine && (st.Unknown || st.State == lifecycle.Problem)
 }
 
-// uploaded returns the folder of the files with a digest; "" for "". For a client with a token, it has the settings of
-// the deployment, see deployment.Handle.Confine.
+// uploadedFolder returns the folder of the uploaded files with the given digest, or "" for an empty digest. For a
+// client with a token, it returns a derived folder that has the deployment's own settings; see
+// deployment.Handle.Confine.
 func (d managed) uploaded(ctx context.Context, digest string, joins bool) (string, error) {
 	dir, err := d.uploads.folder(digest)
 	grant, hasToken := api.GrantOf(ctx)

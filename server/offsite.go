@@ -18,9 +18,10 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// backupFinder returns the deployment whose backups a request is about. It need not exist.
+// backupFinder returns the deployment whose backups a request refers to. The deployment need not exist yet.
 type backupFinder func(context.Context) (deployment.Handle, error)
 
+// addRoutes adds the routes that list and fetch data backups, and the route that gives access to them.
 func (find backupFinder) routes(r router) {
 	reply(r, api.PostBackupList, func(ctx context.Context, q api.BackupRequest) ([]api.DataBackup, error) {
 		f, err := find(ctx)
@@ -46,12 +47,15 @@ func (find backupFinder) routes(r router) {
 			return err
 		}
 
-		found := func(b api.DataBackup) { _ = send(api.BackupChunk{Backup: &b}) } // the next one fails too
+		// If sending fails here, the next write fails too.
+		found := func(b api.DataBackup) { _ = send(api.BackupChunk{Backup: &b}) }
 		write := func(data api.Bytes) error { return send(api.BackupChunk{Data: data}) }
 		return f.Data().FetchBackup(ctx, q, found, documentWriter(write))
 	})
 }
 
+// addBackupRoutes adds the manager's routes for data backups. A token that is limited to one application cannot read
+// backups.
 func (d managed) backupRoutes(r router) {
 	backupFinder(func(ctx context.Context) (f deployment.Handle, _ error) {
 		if grant, _ := api.GrantOf(ctx); grant.Application != "" {
@@ -63,18 +67,21 @@ func (d managed) backupRoutes(r router) {
 
 	stream(r, api.PostBackupRun, func(ctx context.Context, _ api.None, send func(api.Report) error) error {
 		return d.Audit(ctx, "back up the data", func() error {
-			return d.BackUpData(ctx, func(text i18n.Text) { _ = send(api.Report{Text: text}) }) // ctx ends too
+			// If sending fails, ctx is canceled too.
+			return d.BackUpData(ctx, func(text i18n.Text) { _ = send(api.Report{Text: text}) })
 		})
 	})
 }
 
+// addBackupRoutes adds the gateway's routes for data backups.
 func (g *Gateway) backupRoutes(r router) {
 	backupFinder(g.withSettings).routes(r)
 	forward(r, g, api.PostBackupRun, nil)
 	stream(r, api.PostBackupRestore, g.restoreData)
 }
 
-// withSettings returns the deployment, or the planned one, with the settings of the files.
+// deploymentWithFileSettings returns the existing deployment, or the planned one if none exists. Its target settings
+// are taken from the client's files.
 func (g *Gateway) withSettings(ctx context.Context) (deployment.Handle, error) {
 	f, err := g.find()
 	if errors.Is(err, api.ErrNoDeployment) {
@@ -88,6 +95,8 @@ func (g *Gateway) withSettings(ctx context.Context) (deployment.Handle, error) {
 	return f, err
 }
 
+// handleDataRestore answers api.PostBackupRestore: it replaces the application's data with a backup. If the application
+// is deployed or has volumes, it requires a confirmation; a deployed application is undeployed first.
 func (g *Gateway) restoreData(ctx context.Context, q api.DataRestoreRequest, send func(api.Report) error) error {
 	f, err := g.withSettings(ctx)
 	if err != nil {
@@ -121,7 +130,8 @@ func (g *Gateway) restoreData(ctx context.Context, q api.DataRestoreRequest, sen
 	return f.RestoreData(ctx, o)
 }
 
-// confirmRestore is confirm that makes no exception for scripts, nor for the lab.
+// confirmRestore returns an error unless the caller has confirmed with the given name. Unlike requireConfirmation, it
+// makes no exception for scripts or for the lab.
 func confirmRestore(ctx context.Context, name string) error {
 	if answer := api.CallerOf(ctx).Confirmed; answer != "" {
 		return api.CheckName(answer, name)
@@ -131,7 +141,7 @@ func confirmRestore(ctx context.Context, name string) error {
 		"this would %s in %s: nothing was changed", action, name)
 }
 
-// undeployForRestore removes the machines, then ends the manager, so that the next one reads the secrets again.
+// undeployForRestore removes the machines, and then stops the manager so that the next manager reads the secrets again.
 func (g *Gateway) undeployForRestore(ctx context.Context, f deployment.Handle, progress func(i18n.Text)) error {
 	ctx, cancel := context.WithTimeout(ctx, max(removal.Timeout(f.Environment), 5*time.Minute))
 	defer cancel()

@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
-// Open starts the broker and the manager of the application in this process, for a caller that drives them itself.
+// Open starts the broker and the manager of the gateway's application in this process. The caller drives them itself.
 func (g *Gateway) Open(
 	ctx context.Context, q api.ManagerRequest, progress func(i18n.Text),
 ) (*deployment.Running, error) {
@@ -25,23 +25,27 @@ func (g *Gateway) Open(
 	return g.Program.Open(ctx, l.options(g.Program, progress))
 }
 
-// Open starts the broker and the manager of a deployment in this process, and answers on its socket.
+// Open starts the broker and the manager of a deployment in this process, and serves the API on the deployment's
+// socket.
 func (p Program) Open(ctx context.Context, o deployment.Options) (*deployment.Running, error) {
 	return p.open(ctx, o, false)
 }
 
+// openDeployment implements Open. background is set if the process runs only the manager.
 func (p Program) open(ctx context.Context, o deployment.Options, background bool) (*deployment.Running, error) {
 	daemon.HideInheritedFiles() // agents outlive this process
-	built()                     // before another version replaces the file
+	built()                     // read it now, before another version replaces the file
 	o.Listen = p.listener(o.Log, background)
 	return deployment.Open(ctx, o)
 }
 
-// Listen answers for a deployment on its socket, see deployment.Options.
+// Listen serves the API of a deployment on its socket; see deployment.Options.
 func (p Program) Listen(d *deployment.Running) (deployment.Listener, error) {
 	return p.listener(nil, false)(d)
 }
 
+// listenFunc returns the function for deployment.Options.Listen. That function opens the manager's socket, and reopens
+// the TCP port of the previous manager.
 func (p Program) listener(log *slog.Logger, background bool) func(*deployment.Running) (deployment.Listener, error) {
 	return func(d *deployment.Running) (deployment.Listener, error) {
 		at, err := d.Current().MakeSocket()
@@ -60,8 +64,8 @@ func (p Program) listener(log *slog.Logger, background bool) func(*deployment.Ru
 	}
 }
 
-// Serve opens a deployment and manages it in this process, until leave is called or a client requests its end. leave
-// returns how it ended.
+// Serve opens a deployment and manages it in this process, until leave is called or a client asks the manager to stop.
+// leave waits for the manager to stop, and returns its error.
 func (p Program) Serve(ctx context.Context, o deployment.Options) (f deployment.Handle, leave func() error, err error) {
 	d, err := p.Open(ctx, o)
 	if err != nil {
@@ -83,7 +87,7 @@ func (p Program) Serve(ctx context.Context, o deployment.Options) (f deployment.
 	}), nil
 }
 
-// socket is the deployment.Listener of a manager.
+// managerListener is the deployment.Listener of a manager. It combines the unix socket with the TCP site.
 type socket struct {
 	*listener
 	site   *lazySite
@@ -92,8 +96,9 @@ type socket struct {
 	closed sync.Once
 }
 
-// Connected also counts the clients of the port. A port that was set keeps the manager of an application running,
-// because clients with tokens cannot start one.
+// Connected reports whether a client is connected to the socket or to the TCP port. It is also true while a port is
+// configured and the first application exists. That keeps the manager running, because clients with tokens cannot start
+// one.
 func (s *socket) Connected() bool {
 	site, err := s.site.get()
 	if err == nil && site.Listening().Listen != "" {
@@ -104,6 +109,7 @@ func (s *socket) Connected() bool {
 	return s.listener.Connected() || (err == nil && site.Connected())
 }
 
+// Restore reopens the TCP port if it should be open, and recreates the socket if its file was deleted or replaced.
 func (s *socket) Restore() {
 	s.site.resume()
 
@@ -122,6 +128,7 @@ func (s *socket) Restore() {
 	}
 }
 
+// Close stops serving on the socket and on the TCP port, and removes the socket. It may be called more than once.
 func (s *socket) Close() {
 	s.closed.Do(func() {
 		s.listener.Close()

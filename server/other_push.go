@@ -12,8 +12,8 @@ import (
 
 var errOtherPush = errors.New("another push is in progress")
 
-// startInTurn is StartRelease for a client, which waits while another push is in progress. The end of ctx ends that
-// wait, but not a release that has begun.
+// startReleaseWhenFree calls StartRelease, and first waits for any other push that is in progress. It returns the
+// release number. Canceling ctx stops the wait, but not a release that has already started.
 func (d managed) startInTurn(
 	ctx context.Context,
 	w release.Wanted,
@@ -29,7 +29,8 @@ func (d managed) startInTurn(
 				return agree(c)
 			}
 
-			// A missing confirmation is reported at once. Other objections may end with the other push.
+			// A missing confirmation is reported immediately. Other objections may disappear when the other push
+			// finishes.
 			if err := checkApproval(ctx, c.Summary(), approval); errors.Is(err, api.ErrConfirm) {
 				return err
 			}

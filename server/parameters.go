@@ -13,10 +13,11 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// longestRequest limits the parameters of a request, in bytes.
-const longestRequest = 16 << 20 // a list of the most files that an application may have
+// maxRequestSize limits the size of a request's parameters, in bytes.
+const longestRequest = 16 << 20 // enough to list the maximum number of files of an application
 
-// readParameters reads the query of a GET, otherwise the body.
+// readParameters decodes the parameters of a request into the struct that into points to. They are in the URL query for
+// a GET and for a request whose body is a stream, and otherwise in the JSON body.
 func readParameters(w http.ResponseWriter, req *http.Request, into any) error {
 	s, streams := into.(api.Streamer)
 	if streams {
@@ -36,7 +37,7 @@ func readParameters(w http.ResponseWriter, req *http.Request, into any) error {
 	in := json.NewDecoder(http.MaxBytesReader(w, req.Body, longestRequest))
 	in.DisallowUnknownFields() // a parameter of a newer client must not be ignored
 	if err := in.Decode(into); err != nil {
-		if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok { // its text has the names of Go
+		if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok { // its message uses Go type names
 			err = i18n.Errorf("%s cannot be a JSON %s; see openapi.json",
 				cmp.Or(i18n.Raw(e.Field), "the body"), e.Value)
 		}
@@ -46,7 +47,7 @@ func readParameters(w http.ResponseWriter, req *http.Request, into any) error {
 	return nil
 }
 
-// fromQuery sets the fields of a struct from the query of a URL, by their JSON names.
+// decodeQuery sets the fields of a struct from a URL query. The parameters are matched by the fields' JSON names.
 func fromQuery(query url.Values, into any) error {
 	v := reflect.ValueOf(into).Elem()
 	for name, values := range query {
@@ -78,6 +79,7 @@ func fromQuery(query url.Values, into any) error {
 	return nil
 }
 
+// fieldByJSONName returns the field of a struct with the given JSON name, or the zero Value if there is none.
 func fieldOf(v reflect.Value, name string) reflect.Value {
 	for _, f := range reflect.VisibleFields(v.Type()) {
 		if tag, _, _ := strings.Cut(f.Tag.Get("json"), ","); tag == name && tag != "" && tag != "-" {

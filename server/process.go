@@ -23,11 +23,11 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd"
 )
 
-// hostBeat is the interval between two heartbeats of an agent in an environment. All managers of a deployment need the
-// same, because its agents keep it.
+// environmentHeartbeat is the interval between two heartbeats of an agent in an environment. All managers of a
+// deployment must use the same interval, because its agents keep the interval that they were given.
 const hostBeat = 5 * time.Second
 
-// launch describes a deployment to the process that manages it.
+// launchConfig tells a manager process which deployment to manage, and with which settings.
 type launch struct {
 	api.ManagerRequest
 	Root, Source, Environment string
@@ -36,7 +36,7 @@ type launch struct {
 
 func (l launch) reference() string { return deployment.In(l.Source, l.Environment) }
 
-// options returns those of a program, with the deployment.
+// deploymentOptions returns the program's options, completed with the settings of this deployment.
 func (l launch) options(p Program, progress func(i18n.Text)) deployment.Options {
 	o := p.Options
 	o.Root = l.Root
@@ -62,13 +62,15 @@ func (l launch) options(p Program, progress func(i18n.Text)) deployment.Options 
 	return o
 }
 
-// opening is a line of a process in the background, until it manages the deployment.
+// startupMessage is a line that a background manager writes to the gateway while it starts. The last message has Ready
+// or Error set.
 type opening struct {
-	Text  i18n.Text  `json:"text,omitempty"` // progress
+	Text  i18n.Text  `json:"text,omitempty"` // a progress message
 	Ready bool       `json:"ready,omitempty"`
 	Error *api.Error `json:"error,omitempty"`
 }
 
+// writeStartupMessage writes a message as one line of JSON.
 func writeOpening(w io.Writer, line opening) error {
 	text, err := i18n.Marshal(line)
 	if err != nil {
@@ -79,12 +81,12 @@ func writeOpening(w io.Writer, line opening) error {
 	return err
 }
 
-// RunManager is the main function of a manager in the background. It reads from a gateway which deployment it manages,
-// and returns when that is removed or left.
+// RunManager is the main function of a background manager. It reads from a gateway which deployment to manage, and
+// returns when that deployment is removed or the manager is told to leave it.
 func (p Program) RunManager(ctx context.Context, in io.Reader, w io.Writer) error {
 	var l launch
 	if err := json.NewDecoder(in).Decode(&l); errors.Is(err, io.EOF) {
-		return nil // it is not needed
+		return nil // the gateway did not need this process
 	} else if err != nil {
 		return i18n.Errorf("read what to manage: %w", err)
 	}
@@ -99,7 +101,7 @@ func (p Program) RunManager(ctx context.Context, in io.Reader, w io.Writer) erro
 	}
 	defer log.Close()
 
-	_ = debug.SetCrashOutput(log, debug.CrashOptions{}) // it only fails for a file that is closed
+	_ = debug.SetCrashOutput(log, debug.CrashOptions{}) // only fails for a closed file
 	o := l.options(p, func(text i18n.Text) { _ = writeOpening(w, opening{Text: text}) })
 	o.Log = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 
@@ -108,17 +110,19 @@ func (p Program) RunManager(ctx context.Context, in io.Reader, w io.Writer) erro
 		return writeOpening(w, opening{Error: errorOf(err)})
 	}
 
-	if err := writeOpening(w, opening{Ready: true}); err != nil { // nothing is written after that: the other end closes
+	// Nothing is written after this message, because the gateway closes its end of the pipe.
+	if err := writeOpening(w, opening{Ready: true}); err != nil {
 		o.Log.Warn("the command that started this manager has ended", "error", err)
 	}
 
 	return d.Manage(ctx)
 }
 
-// leaveWorkingDir lets users remove or unmount the folder in which they started the manager.
+// leaveWorkingDir makes l.Source absolute and changes the working directory, so that users can remove or unmount the
+// folder in which they started the manager.
 func (l *launch) leaveWorkingDir() (err error) {
 	if _, err := os.Stat(l.Source); err != nil && !filepath.IsAbs(l.Source) {
-		return nil // deployment.Open refuses the folder, as the user wrote it
+		return nil // deployment.Open rejects the folder, with the path that the user wrote
 	}
 
 	l.Source, err = filepath.Abs(l.Source)
@@ -129,7 +133,7 @@ func (l *launch) leaveWorkingDir() (err error) {
 	return daemon.LeaveWorkingDir()
 }
 
-// Process waits until a gateway tells it which deployment to manage.
+// Process is a background process that waits until a gateway tells it which deployment to manage.
 type Process struct {
 	cmd      *exec.Cmd
 	in       io.WriteCloser
@@ -137,13 +141,14 @@ type Process struct {
 	released sync.Once
 }
 
-// StartProcess starts a process that manages a deployment later. The start of the program is most of the time that a
-// manager needs.
+// StartProcess starts a process that will manage a deployment later. Starting it in advance saves time, because
+// launching the program is the slowest part of starting a manager.
 func (p Program) StartProcess() (process *Process, err error) {
 	daemon.HideInheritedFiles()
-	process = &Process{cmd: exec.Command(p.Manage[0], p.Manage[1:]...)} // no context: it outlives this command
+	// The command has no context, because the process outlives this command.
+	process = &Process{cmd: exec.Command(p.Manage[0], p.Manage[1:]...)}
 	process.cmd.SysProcAttr = background
-	process.cmd.Env = append(os.Environ(), api.TokenVariable+"=") // it is that of another manager
+	process.cmd.Env = append(os.Environ(), api.TokenVariable+"=") // an inherited token belongs to another manager
 
 	process.in, err = process.cmd.StdinPipe()
 	if err != nil {
@@ -158,19 +163,20 @@ func (p Program) StartProcess() (process *Process, err error) {
 	return process, process.cmd.Start()
 }
 
-// Release closes the connection to the process. One that manages nothing ends.
+// Release closes the connection to the process. The process then exits if it does not manage a deployment.
 func (p *Process) Release() {
 	p.released.Do(func() {
-		_ = p.in.Close()                 // it was told everything
-		go func() { _ = p.cmd.Wait() }() // how it ends is in its log
+		_ = p.in.Close()                 // everything has been sent
+		go func() { _ = p.cmd.Wait() }() // the process logs why it exits
 	})
 }
 
-// manage lets the process manage a deployment. It returns when that does.
+// startManaging tells the process which deployment to manage, and relays its progress. It returns when the manager is
+// ready or has failed to start.
 func (p *Process) manage(ctx context.Context, l launch, progress func(i18n.Text)) error {
 	defer p.Release()
 
-	if err := json.NewEncoder(p.in).Encode(l); err != nil { // only a process that has ended closes its input
+	if err := json.NewEncoder(p.in).Encode(l); err != nil { // only a process that has exited closes its input
 		return i18n.Errorf("start the manager: %w", api.ErrManagerEnded)
 	}
 

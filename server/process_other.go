@@ -4,5 +4,5 @@ package server
 
 import "syscall"
 
-// background is nothing on this system: the process ends with its terminal.
+// backgroundProcAttr is nil on this system, so the process exits when its terminal is closed.
 var background *syscall.SysProcAttr

@@ -4,5 +4,5 @@ package server
 
 import "syscall"
 
-// background gives a process a session of its own, so that neither Ctrl-C nor the end of the terminal reaches it.
+// backgroundProcAttr gives a process its own session, so that neither Ctrl-C nor closing the terminal affects it.
 var background = &syscall.SysProcAttr{Setsid: true}

@@ -10,9 +10,11 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// released is a listener that tells programs of 8edc737, which do not speak HTTP, that they cannot use this server.
+// legacyRejectingListener is a listener that tells clients of version 8edc737, which do not speak HTTP, that they
+// cannot use this server.
 type released struct{ *net.UnixListener }
 
+// Accept returns the next connection, wrapped so that it detects such a client.
 func (l released) Accept() (net.Conn, error) {
 	conn, err := l.AcceptUnix()
 	if err != nil {
@@ -21,11 +23,13 @@ func (l released) Accept() (net.Conn, error) {
 	return &firstByte{UnixConn: conn}, nil
 }
 
+// legacyRejectingConn recognizes a client of the protocol before HTTP by its first byte, which is "{".
 type firstByte struct {
 	*net.UnixConn
 	read bool
 }
 
+// Read reads from the connection. If the first byte shows an old client, Read sends it an error and returns io.EOF.
 func (c *firstByte) Read(p []byte) (int, error) {
 	n, err := c.UnixConn.Read(p)
 	if n > 0 && !c.read && p[0] == '{' {
@@ -38,9 +42,9 @@ func (c *firstByte) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// statusFor returns the status of an error for a client. Programs with version 1 of the API take any 404 for a route
-// that the manager lacks, and drop its text. They name their application, have the default agent of Go, and close
-// each connection.
+// statusFor returns the HTTP status with which an error is sent to a client. Clients with version 1 of the API get 409
+// instead of most 404s, because they take any 404 for a missing route and drop its message. They are recognized because
+// they name their application, send Go's default user agent, and close each connection.
 func statusFor(req *http.Request, e *api.Error) int {
 	older := strings.HasPrefix(req.RequestURI, api.ApplicationPrefix) && req.Close &&
 		strings.HasPrefix(req.UserAgent(), "Go-http-client/")

@@ -11,10 +11,11 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/store"
 )
 
-// markFailedRepairs corrects the records of repairs by what followed, because the command ends when it has made its
-// requests. The history has the newest record first.
+// markFailedRepairs changes, in place, the history records of repairs after which the instance failed to start. The
+// repair command cannot know this, because it finishes as soon as it has made its requests. history is sorted newest
+// first.
 func markFailedRepairs(history []store.Record) {
-	requests := map[string]int{} // the position of the first one, by operation
+	requests := map[string]int{} // the index of the first request of each operation
 	for n, r := range slices.Backward(history) {
 		first, requested := requests[r.Operation]
 		if r.Kind == "operation" && !requested {
@@ -34,8 +35,8 @@ func markFailedRepairs(history []store.Record) {
 	}
 }
 
-// failureAfter returns why an instance of a request did not start again before the next request for it; "" if
-// no step has failed, or if a retry has helped.
+// failureAfter returns why an instance that a request covers did not start again before the next request for the same
+// path. It returns "" if no step failed, or if a retry succeeded.
 func failureAfter(request store.Record, later []store.Record) i18n.Text {
 	var failures []store.Record
 	top := request.Action.Path

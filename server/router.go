@@ -1,8 +1,8 @@
 // Package server answers the requests of package api.
 //
-// It has two handlers for one table of routes. That of a manager listens on the socket of its deployment. A Gateway
-// serves the commands and the terminal, on this host or through a tunnel: it passes requests to the manager, reads the
-// stored files if none runs, and starts managers. Both hold the rules of safety.
+// It has two handlers for one table of routes. The manager's handler listens on the socket of its deployment. A Gateway
+// serves the commands and the terminal, on this host or through a tunnel: it forwards requests to the manager, reads
+// the stored files if no manager is running, and starts managers. Both handlers enforce the safety rules.
 package server
 
 import (
@@ -25,14 +25,15 @@ import (
 	"github.com/roboconf/workbench/server/console"
 )
 
-// ioTimeout is how long a request may take to arrive, and a line about a change to be read.
+// ioTimeout is how long a client may take to send a request, and to read one line of the response to a request that
+// changes something.
 const ioTimeout = 10 * time.Second
 
-// router has the handlers for one application, by api.Endpoint.String.
+// router maps each route, in the form of api.Endpoint.String, to its handler for one application.
 type router map[string]http.HandlerFunc
 
-// stream adds a route whose handler calls send for each value of the response, from any goroutine. Its context has the
-// api.Caller, and ends when the client is gone or the server closes.
+// addStream adds a route whose response may have several values. answer calls send for each value, from any goroutine.
+// Its context carries the api.Caller, and is canceled when the client disconnects or the server closes.
 func stream[Q, V any](
 	r router, route api.Route[Q, V], answer func(ctx context.Context, q Q, send func(V) error) error,
 ) {
@@ -69,7 +70,7 @@ func stream[Q, V any](
 	}
 }
 
-// reply adds a route whose response has one value.
+// addReply adds a route whose response has exactly one value.
 func reply[Q, V any](r router, route api.Route[Q, V], answer func(context.Context, Q) (V, error)) {
 	stream(r, route, func(ctx context.Context, q Q, send func(V) error) error {
 		value, err := answer(ctx, q)
@@ -80,11 +81,12 @@ func reply[Q, V any](r router, route api.Route[Q, V], answer func(context.Contex
 	})
 }
 
-// accept adds a route whose response has no values.
+// addAction adds a route whose response has no values.
 func accept[Q any](r router, route api.Route[Q, api.None], do func(context.Context, Q) error) {
 	stream(r, route, func(ctx context.Context, q Q, _ func(api.None) error) error { return do(ctx, q) })
 }
 
+// ServeHTTP calls the handler for the request's method and path, or responds with an error if there is none.
 func (r router) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	if handler := r[req.Method+" "+req.URL.Path]; handler != nil {
 		handler(w, req)
@@ -102,11 +104,13 @@ func (r router) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	newResponse(w, req).fail(refusal.Errorf("there is no request %s %s", req.Method, req.URL.Path))
 }
 
+// failWith returns a handler that always responds with err.
 func failWith(err error) http.HandlerFunc {
 	return func(w http.ResponseWriter, req *http.Request) { newResponse(w, req).fail(err) }
 }
 
-// errorOf returns an error with its code. One without a code is a refusal.
+// toAPIError converts an error to an api.Error with the matching code. An error that has no specific code becomes
+// api.ErrRefused.
 func errorOf(err error) *api.Error {
 	kind, coded := errors.AsType[*api.Error](err)
 	needed, untrusted := errors.AsType[*trust.Needed](err)
@@ -131,16 +135,16 @@ func errorOf(err error) *api.Error {
 	return kind.Errorf("%w", err)
 }
 
-// response writes a response.
+// responseWriter writes the values of one response. It is safe for concurrent use.
 type response struct {
 	w       http.ResponseWriter
 	req     *http.Request
 	control *http.ResponseController
-	// limited is set for requests that change something, because a client that does not read must not block the change.
-	// Other clients may pause for any time.
+	// hasWriteTimeout is set for requests that change something, because a client that does not read must not block the
+	// change. Other clients may pause for any length of time.
 	limited bool
-	media   string // of api.Bytes
-	lines   bool   // it may have several values
+	media   string // the content type of api.Bytes values
+	lines   bool   // the response may have several values
 
 	mu           sync.Mutex
 	begun, ended bool
@@ -150,20 +154,21 @@ func newResponse(w http.ResponseWriter, req *http.Request) *response {
 	return &response{w: w, req: req, control: http.NewResponseController(w), limited: req.Method != http.MethodGet}
 }
 
-// enableDuplex lets the handler write while it reads the body. With HTTP/1 the connection cannot be used again: if the
-// body ends after the handler, response.finishRequest of net/http starts a background read, and conn.serve then panics
-// with "invalid concurrent Body.Read call" and drops the next request.
+// enableDuplex lets the handler write the response while it reads the request body. With HTTP/1 the connection cannot
+// be reused afterwards: if the body ends after the handler returns, net/http's response.finishRequest starts a
+// background read, and conn.serve then panics with "invalid concurrent Body.Read call" and drops the next request.
 func (s *response) enableDuplex() {
 	s.limited = false // the output of a program waits for its reader
 	if s.req.ProtoMajor == 1 {
-		_ = s.control.EnableFullDuplex() // only a writer without a connection lacks it
+		_ = s.control.EnableFullDuplex() // only a writer without a connection does not support this
 		s.w.Header().Set("Connection", "close")
 	}
 }
 
 func (s *response) send(value any) error { return s.write(http.StatusOK, value) }
 
-// write writes a value. The status counts only with the first one.
+// writeValue writes a value as one line of JSON, or unchanged if it is api.Bytes. status is only used for the first
+// value of the response.
 func (s *response) write(status int, value any) error {
 	if part, raw := value.(api.Bytes); raw {
 		return s.writeBytes(status, s.media, part)
@@ -181,14 +186,15 @@ func (s *response) write(status int, value any) error {
 		return i18n.Errorf("write the response: %w", err)
 	}
 
-	media := "application/x-ndjson" // scripts on the socket know no other one
+	media := "application/x-ndjson" // scripts that use the socket expect this type
 	if _, onTCP := api.GrantOf(s.req.Context()); onTCP && (!s.lines || status != http.StatusOK) {
-		media = "application/json" // generated clients only decode this one
+		media = "application/json" // generated clients only decode this type
 	}
 
 	return s.writeBytes(status, media, append(text, '\n'))
 }
 
+// writeBytes writes and flushes one part of the response. The first call also writes the status and the content type.
 func (s *response) writeBytes(status int, media string, text []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -216,23 +222,25 @@ func (s *response) writeBytes(status int, media string, text []byte) error {
 	return s.control.Flush()
 }
 
-// fail writes an error as the last value.
+// writeError writes an error as the last value of the response. If part of a document has already been sent, it aborts
+// the response instead.
 func (s *response) fail(err error) {
 	s.mu.Lock()
 	partial := s.begun && s.media != ""
 	s.mu.Unlock()
 
 	if partial {
-		panic(http.ErrAbortHandler) // net/http breaks the response off, so that it cannot be taken for the document
+		// net/http then aborts the response, so that the client cannot mistake it for a complete document.
+		panic(http.ErrAbortHandler)
 	}
 
 	e := errorOf(err)
 	e.SetHeaders(s.w.Header())
-	_ = s.write(statusFor(s.req, e), console.Translate(s.req, e)) // the client may be gone
+	_ = s.write(statusFor(s.req, e), console.Translate(s.req, e)) // the client may have disconnected
 }
 
-// end refuses further values: an http.ResponseWriter must not be used after its handler has returned, but work that
-// continues without its client may still report progress.
+// finish makes all later writes fail. An http.ResponseWriter must not be used after its handler has returned, but work
+// that continues without its client may still report progress.
 func (s *response) end() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -13,14 +13,17 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
-// revisionsVersion is the first api.Version whose managers know that secrets have changed.
+// secretRevisionsVersion is the first api.Version whose managers detect that secrets have changed.
 const revisionsVersion = 8
 
-// ownerFinder returns the application of a request, which need not be deployed.
+// ownerFinder returns the application that owns the secrets and permissions of a request. The application need not be
+// deployed.
 type ownerFinder func() (deployment.Owner, error)
 
+// findOwner is the ownerFinder of a manager.
 func (d managed) owner() (deployment.Owner, error) { return d.Current().Owner(), nil }
 
+// findOwner is the ownerFinder of a gateway. If nothing is deployed, it identifies the application by its folder.
 func (g *Gateway) owner() (deployment.Owner, error) {
 	f, err := g.find()
 	if !errors.Is(err, api.ErrNoDeployment) {
@@ -31,7 +34,8 @@ func (g *Gateway) owner() (deployment.Owner, error) {
 	return deployment.OwnerOf(g.Options.Root, dir, environment)
 }
 
-// routes adds the routes for secrets, and for the permissions of the files.
+// addRoutes adds the routes for shared secrets, for the application's own secrets, and for the permissions of its
+// files.
 func (find ownerFinder) routes(r router) {
 	shared := scopeFinder(func() (secret.Scope, error) {
 		store, err := secret.Own(os.Getenv)
@@ -73,9 +77,10 @@ func (find ownerFinder) routes(r router) {
 	})
 }
 
-// scopeFinder returns the secrets that a request is about.
+// scopeFinder returns the scope of secrets that a request refers to.
 type scopeFinder func() (secret.Scope, error)
 
+// listSecrets returns the names of the secrets in the scope.
 func (find scopeFinder) list(context.Context, api.None) ([]string, error) {
 	scope, err := find()
 	if err != nil {
@@ -86,6 +91,7 @@ func (find scopeFinder) list(context.Context, api.None) ([]string, error) {
 	return append([]string{}, names...), err
 }
 
+// setSecret stores the body of the request as the value of a secret. It rejects an empty value.
 func (find scopeFinder) set(_ context.Context, q api.SecretRequest) error {
 	scope, err := find()
 	if err != nil {
@@ -104,6 +110,7 @@ func (find scopeFinder) set(_ context.Context, q api.SecretRequest) error {
 	return scope.Set(q.Name, value)
 }
 
+// removeSecrets removes the named secrets, and stops at the first error.
 func (find scopeFinder) remove(_ context.Context, q api.NamesRequest) error {
 	scope, err := find()
 	for _, name := range q.Names {

@@ -12,9 +12,11 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// shell runs a program on a machine, with the body of the request as its input.
+// runShell runs a program on a machine, with the request body as its input. It sends the program's output, and finally
+// its exit code.
 func shell(ctx context.Context, f deployment.Handle, q api.ShellRequest, send func(api.ShellOutput) error) error {
-	var mu sync.Mutex // for send, which two streams share and which ends with this function
+	// mu guards send, which stdout and stderr share, and which must not be called after this function has returned.
+	var mu sync.Mutex
 	defer func() {
 		mu.Lock()
 		defer mu.Unlock()
@@ -41,7 +43,8 @@ func shell(ctx context.Context, f deployment.Handle, q api.ShellRequest, send fu
 	return output(api.ShellOutput{Exit: &exit})
 }
 
-// terminalOf returns the input and the size that a request sends, until closeInput is called.
+// terminalOf returns a terminal whose input and size come from the body of a request. The body is decoded in the
+// background until closeInput is called.
 func terminalOf(q api.ShellRequest) (t platform.Terminal, closeInput func() error) {
 	var size atomic.Pointer[api.TerminalSize]
 	size.Store(&q.TerminalSize)
@@ -70,7 +73,7 @@ func terminalOf(q api.ShellRequest) (t platform.Terminal, closeInput func() erro
 				size.Store(part.Size)
 				select {
 				case resized <- struct{}{}:
-				default: // a change is pending
+				default: // a resize is already pending
 				}
 			} else if _, err := w.Write(part.Stdin); err != nil {
 				return
@@ -81,6 +84,7 @@ func terminalOf(q api.ShellRequest) (t platform.Terminal, closeInput func() erro
 	return t, in.Close
 }
 
+// writerFunc adapts a function to io.Writer.
 type writerFunc func([]byte) error
 
 func (w writerFunc) Write(p []byte) (int, error) { return len(p), w(p) }

@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/server/web"
 )
 
-// handlers returns what the manager serves on TCP.
+// siteHandlers returns the handlers that the manager serves on TCP.
 func (m managerServer) handlers(guard *web.Guard) web.Handlers {
 	return web.Handlers{
 		API: m.network(),
@@ -22,7 +22,7 @@ func (m managerServer) handlers(guard *web.Guard) web.Handlers {
 	}
 }
 
-// withSite returns the server with its site, which does not listen yet.
+// withSite returns a copy of the server with a new site and new shared views. The site does not listen yet.
 func (m managerServer) withSite(log *slog.Logger) managerServer {
 	m.site = &lazySite{}
 	m.shared = &shared{}
@@ -33,13 +33,15 @@ func (m managerServer) withSite(log *slog.Logger) managerServer {
 	return m
 }
 
-// lazySite opens a site as soon as its files can be read. Damaged ones keep the port closed, but stop no manager.
+// lazySite opens a web.Site as soon as its files can be read. Damaged files keep the port closed, but do not stop the
+// manager.
 type lazySite struct {
 	mu   sync.Mutex
 	open func() (*web.Site, error)
 	site *web.Site
 }
 
+// getOrOpen returns the site, and tries to open it if it is not open yet.
 func (l *lazySite) get() (_ *web.Site, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -51,12 +53,14 @@ func (l *lazySite) get() (_ *web.Site, err error) {
 	return l.site, err
 }
 
+// resume makes the site listen where the previous manager did.
 func (l *lazySite) resume() {
-	if site, err := l.get(); err == nil { // otherwise the routes of the site have the error
+	if site, err := l.get(); err == nil { // otherwise the site's routes report the error
 		site.Resume()
 	}
 }
 
+// close closes the site, and prevents it from being opened later.
 func (l *lazySite) close() {
 	l.mu.Lock()
 	site := l.site

@@ -7,7 +7,9 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// authorize returns an operation as its caller may request it. Some need more than the role of their route.
+// authorizeOperation returns an error unless the caller has the role that an operation needs, which for some operations
+// is higher than the role of the route. It also returns the operation; for a command that is run with a token, By is
+// set to the caller's name.
 func authorize(ctx context.Context, q api.OperationRequest, op manager.Op) (manager.Op, error) {
 	role := api.Operator
 	switch typed := op.(type) {
@@ -17,7 +19,7 @@ func authorize(ctx context.Context, q api.OperationRequest, op manager.Op) (mana
 	case manager.Upgrade, manager.Bind:
 		role = api.Author
 	case manager.Add:
-		if q.Add != nil { // it has values, which recipes and targets get
+		if q.Add != nil { // the instance has values, which are passed to recipes and targets
 			role = api.Author
 		}
 	case manager.RunCommand:

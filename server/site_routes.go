@@ -16,13 +16,14 @@ import (
 	"github.com/roboconf/workbench/server/web"
 )
 
-// siteRequest is a request about the site of a manager.
+// siteAPI answers the requests about a manager's site: tokens, links, the port, the audit log and tunnels.
 type siteRequest struct {
 	*web.Site
 	app managed
 }
 
-// siteRoutes adds the routes for tokens, links, sessions and the port.
+// addSiteRoutes adds the routes for tokens, links, sessions and the TCP port. If the site cannot be opened, these
+// routes respond with that error.
 func (m managerServer) siteRoutes(r router, d managed) {
 	site, err := m.site.get()
 	s := siteRequest{site, d}
@@ -56,7 +57,7 @@ func (m managerServer) siteRoutes(r router, d managed) {
 	}
 }
 
-// grantOf returns the grant of a request, also for the owner of the socket.
+// grantOf returns the grant of a request. A request on the unix socket gets an admin grant in the name of its user.
 func grantOf(ctx context.Context) api.Grant {
 	if g, ok := api.GrantOf(ctx); ok {
 		return g
@@ -70,6 +71,7 @@ func grantOf(ctx context.Context) api.Grant {
 	return api.Grant{Name: name, Role: api.Admin}
 }
 
+// handleAddLink answers api.PostLink with a new link that logs a browser in.
 func (s siteRequest) addLink(ctx context.Context, q api.LinkRequest) (api.Credential, error) {
 	if err := api.Require(ctx, q.Role); err != nil && slices.Contains(api.Roles(), q.Role) {
 		return api.Credential{}, err
@@ -94,6 +96,7 @@ func (s siteRequest) addLink(ctx context.Context, q api.LinkRequest) (api.Creden
 	return s.withAddress(c)
 }
 
+// handleAddToken answers api.PostToken with a new token, and logs that as an action.
 func (s siteRequest) addToken(ctx context.Context, q api.TokenRequest) (c api.Credential, err error) {
 	life, err := scalar.Duration(cmp.Or(q.Expires, "30d"))
 	g := api.Grant{Name: q.Name, Role: q.Role, Expires: time.Now().Add(life)}
@@ -113,7 +116,7 @@ func (s siteRequest) addToken(ctx context.Context, q api.TokenRequest) (c api.Cr
 		}
 
 		if c, err = s.withAddress(c); err != nil {
-			_ = s.Tokens.Remove(q.Name) // nobody has its secret
+			_ = s.Tokens.Remove(q.Name) // nobody has received its secret
 		}
 
 		return err
@@ -122,6 +125,8 @@ func (s siteRequest) addToken(ctx context.Context, q api.TokenRequest) (c api.Cr
 	return c, err
 }
 
+// withAddress adds the manager's address and certificate fingerprint to a credential. It opens the TCP port if
+// necessary.
 func (s siteRequest) withAddress(c api.Credential) (api.Credential, error) {
 	l, err := s.EnsureListening()
 	c.Address = l.Address
@@ -129,6 +134,7 @@ func (s siteRequest) withAddress(c api.Credential) (api.Credential, error) {
 	return c, err
 }
 
+// handleListen answers api.PostListen: it changes where the manager listens on TCP.
 func (s siteRequest) listen(ctx context.Context, q api.ListenSettings) (l api.Listening, err error) {
 	err = s.app.Audit(ctx, "listen on "+cmp.Or(q.Listen, "no port"), func() (err error) {
 		l, err = s.Listen(q)
@@ -137,6 +143,7 @@ func (s siteRequest) listen(ctx context.Context, q api.ListenSettings) (l api.Li
 	return l, err
 }
 
+// handleAudit answers api.GetAudit with the records of the audit log.
 func (s siteRequest) audit(_ context.Context, _ api.None, send func(api.AuditRecord) error) error {
 	list, err := s.Audit()
 	for i := 0; i < len(list) && err == nil; i++ {
@@ -145,7 +152,8 @@ func (s siteRequest) audit(_ context.Context, _ api.None, send func(api.AuditRec
 	return err
 }
 
-// tunnel serves one connection of a browser. Its requests pass the same checks as those of a port.
+// handleTunnel answers api.PostTunnel: it serves one browser connection through the request and its response. The
+// browser's requests go through the same checks as requests on the TCP port.
 func (s siteRequest) tunnel(ctx context.Context, q api.TunnelRequest, send func(api.TunnelPart) error) error {
 	if err := send(api.TunnelPart{}); err != nil {
 		return err
@@ -157,7 +165,7 @@ func (s siteRequest) tunnel(ctx context.Context, q api.TunnelRequest, send func(
 	go func() {
 		_, _ = io.Copy(near, q.Content)
 		_ = near.Close()
-	}() // until the request ends
+	}() // runs until the request is finished
 
 	served := make(chan struct{})
 	go func() {
@@ -165,7 +173,7 @@ func (s siteRequest) tunnel(ctx context.Context, q api.TunnelRequest, send func(
 		close(served)
 	}()
 
-	// until one side ends
+	// Copy the responses until either side closes the connection.
 	_, _ = io.Copy(writerFunc(func(p []byte) error { return send(api.TunnelPart{Data: p}) }), near)
 	_ = near.Close()
 	<-served

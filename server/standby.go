@@ -5,13 +5,15 @@ import (
 	"time"
 )
 
-// standbyTimeout is how long a process waits for a deployment.
+// standbyTimeout is how long a standby process waits to be given a deployment.
 const standbyTimeout = 20 * time.Second
 
-// Standby keeps a process for a manager that may be needed soon, see Gateway.Waiting. The zero value has none.
+// Standby holds a process that was started in advance, for a manager that may be needed soon; see Gateway.Waiting. The
+// zero value holds no process.
 type Standby struct{ process atomic.Pointer[Process] }
 
-// Start starts a process in place of an earlier one. If that fails, the gateway reports why when it starts its own.
+// Start starts a standby process, which replaces the previous one. An error is ignored, because the gateway reports it
+// when it starts a process itself.
 func (s *Standby) Start(program Program) {
 	p, err := program.StartProcess()
 	if err != nil {
@@ -25,10 +27,10 @@ func (s *Standby) Start(program Program) {
 	time.AfterFunc(standbyTimeout, func() { s.dismiss(p) })
 }
 
-// Take returns the process; nil if there is none.
+// Take hands the process over to the caller. It returns nil if there is none.
 func (s *Standby) Take() *Process { return s.process.Swap(nil) }
 
-// dismiss ends a process, unless it was taken.
+// releaseIfUnused lets the process p exit, unless it has been taken or replaced.
 func (s *Standby) dismiss(p *Process) {
 	if s.process.CompareAndSwap(p, nil) {
 		p.Release()

@@ -9,10 +9,11 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// waitingEvery is how often a client hears what the machines of an environment wait for.
+// waitingInterval is how often a client is told what the machines of an environment are waiting for.
 const waitingEvery = time.Second
 
-// sendWaiting sends what machines wait for, until stop is called. The returned function replaces send meanwhile.
+// reportWaitingMachines periodically sends what the machines of an environment are waiting for, until stop is called.
+// Until then, the caller must use lockedSend instead of send.
 func (d managed) sendWaiting(ctx context.Context, send func(api.ApplyPart)) (shared func(api.ApplyPart), stop func()) {
 	if d.Environment == "" {
 		return send, func() {}

@@ -1,7 +1,7 @@
-// Package access keeps the secrets by which clients use a manager over TCP.
+// Package access stores the secrets with which clients authenticate to a manager over TCP.
 //
-// A token has a name and lasts for weeks. A link is valid once, for minutes. Either one begins the session of a
-// browser, which has its name and never outlasts it. Only hashes are stored.
+// A token has a name and lasts for weeks. A link is valid once, for minutes. Either one can start a browser session,
+// which has the same name and never outlasts the token or link's grant. Only hashes of the secrets are stored.
 package access
 
 import (
@@ -20,16 +20,17 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// The limits.
+// These constants limit the lifetime and the number of secrets.
 const (
 	LinkLife    = 10 * time.Minute
 	SessionLife = 12 * time.Hour
 
-	maxTokens   = 1000
-	maxSessions = 200 // of one name, and as many links; the oldest one ends
+	maxTokens = 1000
+	// maxSessions limits the sessions of one name, and separately its links. The oldest one is dropped.
+	maxSessions = 200
 )
 
-// kind is the kind of a secret, and a part of its text.
+// secretKind says whether a secret is a token, a link or a session. It is also part of the secret's text.
 type kind string
 
 const (
@@ -40,7 +41,7 @@ const (
 
 func (k kind) prefix() string { return "rbc_" + string(k) + "_" }
 
-// Store has the secrets of one deployment. Its methods may be called from several goroutines.
+// Store holds the secrets of one deployment. It is safe for concurrent use.
 type Store struct {
 	file string
 
@@ -49,17 +50,19 @@ type Store struct {
 	changed chan struct{} // closed and replaced at each change
 }
 
-// hash needs no salt and no slow function, because a secret has 130 random bits.
+// hashSecret returns the SHA-256 hash of a secret. It needs neither a salt nor a slow function, because a secret has
+// 130 random bits.
 func hash(secret string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(secret))) }
 
-// IsTokenName reports whether a token can have a name. Users are named like ada@laptop, so no token is taken for one.
+// IsTokenName reports whether name is valid for a token. Users have names such as ada@laptop, which are not valid, so a
+// token is never mistaken for a user.
 func IsTokenName(name string) bool { return tokenName().MatchString(name) }
 
 var tokenName = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^[\pL\pN][\pL\pM\pN._-]{0,63}$`)
 })
 
-// AddToken makes a token. It replaces an expired one with its name.
+// AddToken creates a token with the given grant. It replaces an expired token of the same name.
 func (s *Store) AddToken(g api.Grant) (api.Credential, error) {
 	if !IsTokenName(g.Name) {
 		return api.Credential{}, api.ErrBadRequest.Errorf(
@@ -80,7 +83,8 @@ func (s *Store) AddToken(g api.Grant) (api.Credential, error) {
 	return s.add(kept, token, g)
 }
 
-// AddLink makes a link. A grant with a hash must still be valid; its end is also that of the session.
+// AddLink creates a one-time login link. If the grant has a hash, the secret that it came from must still exist. The
+// session that the link starts expires no later than the grant.
 func (s *Store) AddLink(g api.Grant) (api.Credential, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -92,7 +96,7 @@ func (s *Store) AddLink(g api.Grant) (api.Credential, error) {
 	return s.add(s.entries, link, g)
 }
 
-// Login begins a session with a token, or with a link, which is then used up.
+// Login starts a session with a token or a link. A link cannot be used again.
 func (s *Store) Login(secret string) (api.Credential, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -105,7 +109,8 @@ func (s *Store) Login(secret string) (api.Credential, error) {
 	return s.add(s.without(func(e entry) bool { return e.Kind == link && e.Hash == from.Hash }), session, from.grant())
 }
 
-// add stores some entries and a new one.
+// addSecret generates a secret for a grant, and saves its entry together with the entries in kept. It drops expired
+// links and sessions, and the oldest one if there are too many. The caller must hold s.mu.
 func (s *Store) add(kept []entry, k kind, g api.Grant) (api.Credential, error) {
 	if !slices.Contains(api.Roles(), g.Role) {
 		return api.Credential{}, api.ErrBadRequest.Errorf(
@@ -132,7 +137,7 @@ func (s *Store) add(kept []entry, k kind, g api.Grant) (api.Credential, error) {
 	return api.Credential{Grant: e.grant(), Secret: secret}, nil
 }
 
-// Check returns the grant of a token or a session.
+// Check returns the grant of a valid token or session, and an error for any other secret.
 func (s *Store) Check(secret string) (api.Grant, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -145,6 +150,8 @@ func (s *Store) Check(secret string) (api.Grant, error) {
 	return e.grant(), err
 }
 
+// validEntry returns the entry of a secret, or an error that explains why the secret is not valid. The caller must hold
+// s.mu.
 func (s *Store) check(secret string) (entry, error) {
 	secret = strings.TrimSpace(secret)
 	e, found := s.find(hash(secret))
@@ -171,7 +178,8 @@ func (s *Store) check(secret string) (entry, error) {
 		refusal.Errorf("this manager does not know the token: it is incomplete, was removed, or is for another one")
 }
 
-// While returns a context that ends when the secret of a grant expires or is removed. Its cause is then an api.Error.
+// While returns a context that is canceled when the secret of a grant expires or is removed. The cause of the
+// cancellation is then an api.Error.
 func (s *Store) While(ctx context.Context, g api.Grant) context.Context {
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
@@ -197,7 +205,7 @@ func (s *Store) While(ctx context.Context, g api.Grant) context.Context {
 	return ctx
 }
 
-// Logout ends the session of a grant. A token stays valid.
+// Logout ends the session of a grant. It does nothing for a token, which stays valid.
 func (s *Store) Logout(g api.Grant) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -209,7 +217,7 @@ func (s *Store) Logout(g api.Grant) error {
 	return s.save(s.without(func(e entry) bool { return e.Hash == g.Hash }))
 }
 
-// Remove removes the tokens, links and sessions with some names: all of them, or none if a name is not known.
+// Remove removes all tokens, links and sessions that have one of the names. If a name is unknown, it removes nothing.
 func (s *Store) Remove(names ...string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -223,7 +231,8 @@ func (s *Store) Remove(names ...string) error {
 	return s.save(s.without(func(e entry) bool { return slices.Contains(names, e.Name) }))
 }
 
-// List returns the tokens, also expired ones, and the users with a valid link or session; sorted by name.
+// List returns the tokens, including expired ones, and the users who have a valid link or session. The list is sorted
+// by name.
 func (s *Store) List() []api.Token {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -257,6 +266,7 @@ func (s *Store) find(hash string) (entry, bool) {
 	return entry{}, false
 }
 
+// entriesExcept returns a copy of the entries without those for which drop returns true.
 func (s *Store) without(drop func(entry) bool) []entry {
 	return slices.DeleteFunc(slices.Clone(s.entries), drop)
 }

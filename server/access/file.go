@@ -10,7 +10,7 @@ import (
 
 const formatVersion = 1
 
-// stored is the content of the file.
+// fileContent is the JSON content of the store's file.
 type stored struct {
 	Version int     `json:"version"`
 	Entries []entry `json:"entries"`
@@ -24,18 +24,19 @@ type entry struct {
 	Role        api.Role  `json:"role"`
 	Application string    `json:"application,omitempty"`
 	Created     time.Time `json:"created"`
-	Expires     time.Time `json:"expires"` // for a link, the end of its session
+	Expires     time.Time `json:"expires"` // for a link, when its session expires
 }
 
 func (e entry) grant() api.Grant {
 	return api.Grant{Name: e.Name, Role: e.Role, Application: e.Application, Expires: e.Expires, Hash: e.Hash}
 }
 
+// isExpired reports whether the secret can no longer be used. A link also expires LinkLife after it was created.
 func (e entry) expired() bool {
 	return !time.Now().Before(e.Expires) || (e.Kind == link && time.Since(e.Created) >= LinkLife)
 }
 
-// Open reads the store in a file, which need not exist. Only one process may use it at a time.
+// Open reads the store from a file, which need not exist. Only one process may use the file at a time.
 func Open(file string) (*Store, error) {
 	content, err := jsonfile.Read[stored](file, formatVersion)
 	if err != nil {
@@ -44,7 +45,8 @@ func Open(file string) (*Store, error) {
 	return &Store{file: file, entries: content.Entries, changed: make(chan struct{})}, nil
 }
 
-// save replaces the entries, unless they cannot be written.
+// save writes entries to the file, makes them the store's entries and signals the change. If writing fails, the store
+// is unchanged.
 func (s *Store) save(entries []entry) error {
 	if err := jsonfile.Write(s.file, stored{formatVersion, entries}); err != nil {
 		return i18n.Errorf("store the tokens: %w", err)

@@ -11,16 +11,19 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// How often the platform is asked for the address: while the application changes, and at rest.
+// These constants say how often the platform is asked for the application's address: while the application is changing,
+// and while it is idle.
 const (
 	addressEvery  = 2 * time.Second
 	addressAtRest = 30 * time.Second
 )
 
-// addressPatience is how long the first update waits for it, so that the header does not jump between views.
+// firstAddressTimeout is how long the first update waits for the address, so that the header does not jump when the
+// user switches views.
 const addressPatience = 100 * time.Millisecond
 
-// followAddress reads the address in the background, because a slow platform must not delay heartbeats.
+// followAddress polls the application's address in the background, because a slow platform must not delay heartbeats.
+// current returns the last known address, and stop stops the polling.
 func followAddress(
 	ctx context.Context, app func() api.App, read func(context.Context, api.App) string,
 ) (current func() string, stop func()) {
@@ -54,7 +57,7 @@ func followAddress(
 		}
 }
 
-// addressFact returns the address, as a link if it is one of the web.
+// addressFact returns the fact that shows the address. An HTTP or HTTPS address is shown as a link.
 func (p presenter) addressFact(address string) api.Fact {
 	f := p.fact("Address", address)
 	u, err := url.Parse(f.Text)

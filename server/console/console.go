@@ -1,7 +1,7 @@
 // Package console is the web interface of a manager.
 //
-// [Handler] serves the page, whose scripts only draw. [Views] answers its requests with finished texts, and with the
-// requests that a user may send next.
+// [Handler] serves the page, whose scripts only draw. [Views] answers the page's requests with translated texts, and
+// with the actions that the user may take next.
 package console
 
 import (
@@ -22,12 +22,14 @@ import (
 //go:embed assets
 var assets embed.FS
 
-// mediaTypes does not depend on the tables of the host, because browsers refuse a module of another type.
+// mediaTypes maps file extensions to media types. The host's tables are not used, because browsers reject a JavaScript
+// module that has the wrong type.
 var mediaTypes = map[string]string{
 	".html": "text/html", ".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml",
 }
 
-// Handler serves the files of the page. They need no token, because they are the same for all deployments.
+// Handler returns the handler for the static files of the page. They need no token, because they are the same for all
+// deployments.
 func Handler() http.Handler { return http.HandlerFunc(serveAsset) }
 
 func serveAsset(w http.ResponseWriter, req *http.Request) {
@@ -51,6 +53,7 @@ func serveAsset(w http.ResponseWriter, req *http.Request) {
 	}
 }
 
+// readAsset returns an embedded file, or the generated module with the translations.
 func readAsset(name string) ([]byte, error) {
 	if name == wordsFile {
 		return wordsModule(), nil
@@ -58,10 +61,12 @@ func readAsset(name string) ([]byte, error) {
 	return assets.ReadFile("assets" + name)
 }
 
-// headerLanguage has the language of the page. Accept-Language would also change the answers for other clients.
+// headerLanguage is the header in which the page sends its language. Accept-Language is not used, because it would also
+// change the responses to other clients.
 const headerLanguage = "Roboconf-Language"
 
-// Translate returns an error in the language of the page that sent a request. For other clients, it does not change.
+// Translate returns an error in the language of the page that sent a request. For other clients, it returns the error
+// unchanged.
 func Translate(req *http.Request, err *api.Error) *api.Error {
 	lang := diag.ParseLanguage(req.Header.Get(headerLanguage))
 	if lang == diag.English {

@@ -15,7 +15,7 @@ var diffTones = map[present.DiffKind]api.Tone{
 	present.DiffAdded: api.ToneOK, present.DiffRemoved: api.ToneFailed,
 }
 
-// diff shows how two releases differ.
+// diffPage returns the page that shows how two releases differ.
 func (p presenter) diff(ctx context.Context, q api.DiffQuery) ([]api.Section, error) {
 	d, err := p.Diff(ctx, q)
 	if err != nil {
@@ -24,7 +24,8 @@ func (p presenter) diff(ctx context.Context, q api.DiffQuery) ([]api.Section, er
 	return []api.Section{{Cards: []api.Card{p.diffCard(d)}}}, nil
 }
 
-// planDiff shows what a plan changes, or why that is not known. The plan does not depend on it.
+// planDiffCard returns a card with the file changes of a plan. If they cannot be determined, the card shows the error
+// instead, because the plan is still useful.
 func (p presenter) planDiff(ctx context.Context, digest string) api.Card {
 	d, err := p.Diff(ctx, api.DiffQuery{Digest: digest})
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
+// toneOfState returns the tone (the color) in which a lifecycle state is shown.
 func toneOfState(s lifecycle.State) api.Tone {
 	switch {
 	case s == lifecycle.DeployedStarted:
@@ -32,7 +33,8 @@ func toneOfState(s lifecycle.State) api.Tone {
 	return api.ToneOff
 }
 
-// toneOf returns the tone of an instance. A state that is only the last known one does not count.
+// toneOfInstance returns the tone in which an instance is shown. If only its last known state is available, the tone is
+// "unknown".
 func toneOf(s manager.Status) api.Tone {
 	switch started := s.State == lifecycle.DeployedStarted; {
 	case s.Unknown:
@@ -48,6 +50,7 @@ func toneOf(s manager.Status) api.Tone {
 	return toneOfState(s.State)
 }
 
+// instanceRows returns a table row for each instance of the application.
 func (p presenter) rows(app api.App) []api.InstanceRow {
 	rows := make([]api.InstanceRow, len(app.Statuses))
 	now := explain.At(time.Now(), app.Graph, app.Statuses)
@@ -85,7 +88,8 @@ func (p presenter) row(now *explain.Present, s manager.Status) api.InstanceRow {
 	return row
 }
 
-// health returns the card of an application.
+// healthCard returns the card that summarizes an application: the states of its instances, its rollout, backups, alarms
+// and injected faults.
 func (p presenter) health(app api.App) api.Card {
 	card := api.Card{Title: sanitize.Plain(p.Title()), Lines: p.translateAll(i18n.Raw(app.Damaged))}
 	card.Facts = known(p.fact("Environment", p.Environment))
@@ -137,7 +141,7 @@ func (p presenter) health(app api.App) api.Card {
 	return card
 }
 
-// startedWords counts instances as roboconf status does.
+// startedCountText says how many instances are started, in the same words as roboconf status.
 func startedWords(started, unknown, all int) i18n.Text {
 	switch unknown {
 	case 0:
@@ -148,7 +152,7 @@ func startedWords(started, unknown, all int) i18n.Text {
 	return i18n.Textf("%d of %d started, %d not known", started, all, unknown)
 }
 
-// summary is health with the address, and the acts on all instances.
+// summaryCard returns the health card, extended with the address and the actions that start or stop all instances.
 func (p presenter) summary(app api.App, address string) api.Card {
 	card := p.health(app)
 	card.Facts = known(append(card.Facts, p.addressFact(address))...)
@@ -160,12 +164,13 @@ func (p presenter) summary(app api.App, address string) api.Card {
 	return card
 }
 
-// applications lists those that the user may see.
+// applicationsPage returns the page that lists the applications that the user may see.
 func (p presenter) applications() []api.Section {
 	var all api.Section
 	for _, a := range p.Current().Applications() {
 		d, err := p.Of(a.Name)
-		if err != nil || (p.grant.Application != "" && p.grant.Application != a.Name) { // an error: it was just removed
+		// An error means that the application has just been removed.
+		if err != nil || (p.grant.Application != "" && p.grant.Application != a.Name) {
 			continue
 		}
 
@@ -186,7 +191,8 @@ func (p presenter) applications() []api.Section {
 	return []api.Section{all}
 }
 
-// instance says why an instance is in its state, what can be done with it, and which values it has.
+// instancePage returns the page of one instance: why it is in its state, which actions are available, and which values
+// it imports and exports.
 func (p presenter) instance(path string) ([]api.Section, error) {
 	app := p.Present()
 	s, there := app.Status(path)
@@ -223,6 +229,8 @@ func (p presenter) instance(path string) ([]api.Section, error) {
 	return []api.Section{{Cards: append(cards, p.values(app, s)...)}}, nil
 }
 
+// instanceActions returns the actions for an instance, such as start and stop. Those that its state does not allow are
+// disabled.
 func (p presenter) instanceActs(s manager.Status) []api.Act {
 	request := func(state lifecycle.State) manager.Op { return manager.Request{Path: s.Path, State: state} }
 	undeploy := request(lifecycle.NotDeployed)

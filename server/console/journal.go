@@ -15,14 +15,16 @@ import (
 	"github.com/roboconf/workbench/simulator/trace/recorded"
 )
 
-// journal reads the timeline or a log.
+// journalReader reads new entries of the timeline or of a log.
 type journal struct {
-	// next returns the entries since its last call. If there are more than the limit, it returns exactly that many,
-	// the newest. So a page that keeps no more than the limit never shows a gap.
+	// next returns the entries since the previous call. If there are more entries than the query's limit, it returns
+	// exactly that many of the newest ones. A page that keeps no more than the limit therefore never shows a gap.
 	next  func() ([]api.JournalEntry, error)
 	close func()
 }
 
+// openJournal returns a reader for the journal that the query names. If the query names none, the reader is always
+// empty.
 func (p presenter) openJournal(ctx context.Context, q api.ConsoleQuery) (journal, error) {
 	switch q.Journal {
 	case "":
@@ -36,7 +38,7 @@ func (p presenter) openJournal(ctx context.Context, q api.ConsoleQuery) (journal
 	return journal{}, api.ErrBadRequest.Errorf("there is no journal %q", q.Journal)
 }
 
-// readTimeline returns the entries of a query, and moves it behind them.
+// readTimeline returns the new timeline entries for a query, oldest first. It advances q.After past them.
 func (p presenter) readTimeline(q *api.ConsoleQuery) (entries []api.JournalEntry, _ error) {
 	newest, err := p.Manager().History(store.Query{After: q.After, Limit: 1})
 	if len(newest) == 0 {
@@ -65,6 +67,8 @@ func (p presenter) readTimeline(q *api.ConsoleQuery) (entries []api.JournalEntry
 	return entries, nil
 }
 
+// timelineEntry converts a history record to a timeline entry. It returns false for a record that the timeline does not
+// show.
 func (p presenter) timelineEntry(r api.Record) (api.JournalEntry, bool) {
 	e, listed := recorded.Entry(r)
 	if !listed && r.Kind != "rollout" {
@@ -84,7 +88,7 @@ func (p presenter) timelineEntry(r api.Record) (api.JournalEntry, bool) {
 	return out, true
 }
 
-// openLog reads the stored lines, then collects new ones in the background.
+// openLog returns a reader for a log. It reads the stored lines, and then collects new lines in the background.
 func (p presenter) openLog(ctx context.Context, q api.ConsoleQuery) (journal, error) {
 	lines := &tail{limit: q.Limit, filter: present.ParseLogFilter(q.Search)}
 	query := api.LogQuery{Path: q.Path, After: q.After, Actions: q.Journal == api.ActionsJournal}
@@ -130,7 +134,7 @@ func (p presenter) logEntry(l api.LogLine) api.JournalEntry {
 	return e
 }
 
-// tail keeps the last lines of a log that pass a filter. It is safe for concurrent use.
+// logTail keeps the last lines of a log that match a filter. It is safe for concurrent use.
 type tail struct {
 	limit  int
 	filter present.LogFilter
@@ -138,6 +142,7 @@ type tail struct {
 	lines  []api.LogLine
 }
 
+// add appends a line if it matches the filter, and drops the oldest line when the limit is reached. It never fails.
 func (t *tail) add(l api.LogLine) error {
 	if t.filter.Text != "" && !t.filter.Passes(sanitize.Plain(l.Text), l.Path, l.Op) {
 		return nil
@@ -150,6 +155,7 @@ func (t *tail) add(l api.LogLine) error {
 	return nil
 }
 
+// takeAll returns the collected lines and empties the buffer.
 func (t *tail) take() (lines []api.LogLine) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

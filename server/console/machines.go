@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// costs shows what the machines that exist cost.
+// costsPage returns the page with the monthly costs of the existing machines.
 func (p presenter) costs(ctx context.Context) ([]api.Section, error) {
 	bill, advice, err := p.Costs(ctx)
 	if len(bill.Lines) == 0 {
@@ -42,7 +42,7 @@ func (p presenter) costs(ctx context.Context) ([]api.Section, error) {
 	return []api.Section{{Note: note, Cards: []api.Card{total, parts}}}, err
 }
 
-// drifts shows what others changed at the machines.
+// driftPage returns the page that lists the changes that were made to the machines outside of roboconf.
 func (p presenter) drifts(ctx context.Context) ([]api.Section, error) {
 	list, err := p.Drifts(ctx)
 	section := sectionOf("", list, p.drift)
@@ -53,6 +53,7 @@ func (p presenter) drifts(ctx context.Context) ([]api.Section, error) {
 	return []api.Section{section}, err
 }
 
+// driftCard returns the card for one drift, with the actions that resolve it.
 func (p presenter) drift(d api.Drift) api.Card {
 	card := api.Card{Title: d.Path, Badges: []api.Badge{p.badge(api.ToneWaiting, present.DriftSubject(d))}}
 	card.Facts = []api.Fact{

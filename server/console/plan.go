@@ -14,10 +14,11 @@ import (
 	"github.com/roboconf/workbench/runtime/api/planline"
 )
 
-// timelineWidth is the number of columns of the table of a simulated rollout.
+// timelineWidth is the width, in characters, of the table that shows a simulated rollout.
 const timelineWidth = 100
 
-// plan shows the steps to the files on the host of the manager, or back to a release.
+// planPage returns the page with the plan that applies the files on the manager's host, or that rolls back to a
+// release.
 func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, error) {
 	plan, err := p.Plan(ctx, q)
 	if err != nil {
@@ -62,7 +63,7 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 		return []api.Section{section}, nil
 	}
 
-	if r, err := p.Rehearse(ctx, query); err == nil { // the plan does not depend on it
+	if r, err := p.Rehearse(ctx, query); err == nil { // the plan is shown even if the rehearsal fails
 		section.Cards[0].Output = p.lines(slices.Concat(present.PlanLead(plan.Lines, r.Visitor)))
 
 		if !r.Quick {
@@ -77,14 +78,15 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 	return []api.Section{section}, nil
 }
 
-// lines translates the lines of a plan that are not empty.
+// translatePlanLines aligns and translates the lines of a plan, and omits the empty ones.
 func (p presenter) lines(lines []planline.Line) []string {
 	return p.translateAll(planline.Texts(planline.Align(lines, p.Translate))...)
 }
 
 const planRefused i18n.Text = "this plan is refused, for the reasons that it lists"
 
-// applyAct applies only the plan that is shown. It confirms nothing, so an environment asks for its name.
+// applyAction returns the action that applies exactly the plan that is shown. Its request has no confirmation, so an
+// environment still asks for its name.
 func (p presenter) applyAct(q api.PlanQuery, plan api.Plan) api.Act {
 	a := act{title: "Apply this plan", command: p.applyCommand(q, plan.Digest), confirm: plan.Confirm}
 	if plan.Destroys > 0 {
@@ -104,6 +106,7 @@ func (p presenter) applyAct(q api.PlanQuery, plan api.Plan) api.Act {
 	return offer(p, api.PostApply, request, a)
 }
 
+// applyCommand returns the command line that is equivalent to applying the plan.
 func (p presenter) applyCommand(q api.PlanQuery, digest string) string {
 	words := []string{"roboconf", "up", p.Source, "--until", "started"}
 	switch {

@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// releases shows the open rollout, then the releases, the newest first.
+// releasesPage returns the page with the open rollout, followed by the releases, newest first.
 func (p presenter) releases() ([]api.Section, error) {
 	app := p.Present()
 	list, err := p.ReleaseStore().Describe(app)
@@ -52,6 +52,7 @@ func (p presenter) rolloutBadge(r manager.RolloutStatus) api.Badge {
 	return p.badge(tone, present.RolloutLabel(r))
 }
 
+// rolloutCard returns the card with the progress and the stages of a rollout, and the actions that control it.
 func (p presenter) rollout(r manager.RolloutStatus) api.Card {
 	done, all := r.Progress()
 	card := api.Card{
@@ -91,6 +92,8 @@ func (p presenter) rollout(r manager.RolloutStatus) api.Card {
 
 func (p presenter) releaseName(n api.ReleaseName) string { return p.Translate(present.ReleaseTitle(n)) }
 
+// releaseCard returns the card for a release. Unless it is the current release, the card links to the plan for a
+// rollback to it.
 func (p presenter) release(r api.Release) api.Card {
 	tone := map[api.Result]api.Tone{
 		api.ReleasePending:  api.ToneBusy,

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// automation shows alarms, rules, probes, jobs and the commands that run.
+// automationPage returns the page with the alarms, rules, probes, jobs and running commands.
 func (p presenter) automation(a manager.Automation) []api.Section {
 	rules := sectionOf("", a.Rules, func(r manager.RuleStatus) api.Card { return p.rule(r, a.Frozen) })
 	switch {
@@ -44,6 +44,7 @@ func (p presenter) alarm(text i18n.Text) api.Card {
 	return api.Card{Title: p.Translate(text), Badges: []api.Badge{p.badge(api.ToneFailed, "alarm")}}
 }
 
+// ruleCard returns the card for a rule. frozen is set while all rules are frozen.
 func (p presenter) rule(r manager.RuleStatus, frozen bool) api.Card {
 	control := func(title i18n.Text, do manager.RuleControl) api.Act {
 		return p.operationAct(title, manager.SetRule{Name: r.Name, Do: do}, "", "")
@@ -83,7 +84,8 @@ func (p presenter) rule(r manager.RuleStatus, frozen bool) api.Card {
 	return card
 }
 
-// failure returns a badge if the last command of a rule or a job did not do its work.
+// failureBadges returns a badge if the last command of a rule or a job failed, was skipped or canceled, or has not
+// repaired its instance yet. Otherwise it returns nil.
 func (p presenter) failure(r manager.Result) []api.Badge {
 	switch r.Ending {
 	case manager.RepairPending:
@@ -134,6 +136,7 @@ func (p presenter) job(j manager.JobStatus) api.Card {
 	return card
 }
 
+// commandCard returns the card for a command that is running or queued.
 func (p presenter) run(c manager.CommandStatus) api.Card {
 	state := api.Badge{Tone: api.ToneBusy, Label: sanitize.Plain(c.Line)}
 	if c.Started.IsZero() {

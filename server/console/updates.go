@@ -15,19 +15,21 @@ import (
 const (
 	// mergeInterval is the shortest time between two updates.
 	mergeInterval = 50 * time.Millisecond
-	// journalInterval is how long an entry may wait that comes without a change of the application.
+	// journalInterval is the longest delay of a journal entry that is not accompanied by a change of the application.
 	journalInterval = 200 * time.Millisecond
-	// heartbeat is the longest time between two updates. assets/connection.js detects a silent loss by it.
+	// heartbeatInterval is the longest time between two updates. assets/connection.js relies on it to detect a
+	// connection that was lost silently.
 	heartbeat = 2 * time.Second
 )
 
-// The limits of the entries of one update.
+// These constants limit the number of journal entries in one update.
 const (
 	defaultEntries = 500
 	maxEntries     = 8000
 )
 
-// Follow answers api.GetConsoleUpdates. A slow reader gets fewer updates, and misses no change.
+// Follow answers api.GetConsoleUpdates with a stream of updates. A slow reader gets fewer updates, but misses no
+// change.
 func (v Views) Follow(ctx context.Context, q api.ConsoleQuery, send func(api.ConsoleUpdate) error) error {
 	p, err := v.presenterFor(ctx, q.Locale)
 	if err != nil {
@@ -74,8 +76,8 @@ func (v Views) Follow(ctx context.Context, q api.ConsoleQuery, send func(api.Con
 	}
 }
 
-// awaitChange waits for another version, at most journalInterval. It returns false when the client, the application or
-// the manager has ended.
+// awaitChange waits until the application has another version, but no longer than journalInterval. It returns false if
+// the client has disconnected, the application was removed or the manager has stopped.
 func (v Views) awaitChange(ctx context.Context, version uint64) bool {
 	within, cancel := context.WithTimeout(ctx, journalInterval)
 	defer cancel()
@@ -92,13 +94,14 @@ func (v Views) awaitChange(ctx context.Context, version uint64) bool {
 	return err == nil || errors.Is(err, context.DeadlineExceeded)
 }
 
-// shown is what a page has received.
+// pageState is the state of the application that has been sent to a page.
 type shown struct {
 	app     api.App
 	summary api.Card
 	rows    []api.InstanceRow // nil before the first update
 }
 
+// changesSince returns the update that takes a page from the state previous to the state s.
 func (s shown) since(last shown) (u api.ConsoleUpdate) {
 	if !reflect.DeepEqual(s.summary, last.summary) {
 		u.Summary = &s.summary

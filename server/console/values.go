@@ -12,10 +12,10 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// maxImports is how many exporters the details of an instance list.
+// maxImports limits the number of exporters that the page of an instance lists.
 const maxImports = 50
 
-// values returns the cards with the imports and the exports of an instance.
+// valueCards returns the cards with the imports and the exports of an instance. Empty cards are omitted.
 func (p presenter) values(app api.App, s manager.Status) []api.Card {
 	imports := api.Card{Title: p.Translate("[[heading]]Imports")}
 	exports := api.Card{Title: p.Translate(present.ExportsTitle(s))}
@@ -53,6 +53,7 @@ func (p presenter) values(app api.App, s manager.Status) []api.Card {
 	return slices.DeleteFunc([]api.Card{imports, exports}, func(c api.Card) bool { return c.Facts == nil })
 }
 
+// exportsOf returns the variables that the instance at path exports, or nil if the instance is unknown.
 func exportsOf(app api.App, path string) []model.Variable {
 	i := model.Find(app.Instances, path)
 	s, there := app.Status(path)
@@ -68,7 +69,8 @@ func exportsOf(app api.App, path string) []model.Variable {
 	return present.Exports(app.Graph, app.Instances, i, s, machine.Address)
 }
 
-// shownValue returns the text that stands for the value of a variable.
+// displayValue returns the text to show for a variable: its value, or a placeholder if the value is hidden, empty or
+// not known yet.
 func shownValue(v model.Variable, hidden bool) i18n.Text {
 	switch {
 	case hidden:

@@ -23,13 +23,13 @@ import (
 // Views answers the requests of the console about one application.
 type Views struct {
 	*deployment.Running
-	// Plan, Diff and Rehearse answer as their routes do.
+	// Plan, Diff and Rehearse are the handlers of api.GetPlan, api.GetDiff and api.GetRehearsal.
 	Plan     func(context.Context, api.PlanQuery) (api.Plan, error)
 	Diff     func(context.Context, api.DiffQuery) (api.Diff, error)
 	Rehearse func(ctx context.Context, q api.RehearsalQuery) (api.Rehearsal, error)
 }
 
-// Page answers api.GetConsolePage.
+// Page answers api.GetConsolePage with the content of the requested view.
 func (v Views) Page(ctx context.Context, q api.PageQuery) (page api.Page, err error) {
 	p, err := v.presenterFor(ctx, q.Locale)
 	if err != nil {
@@ -60,16 +60,17 @@ func (v Views) Page(ctx context.Context, q api.PageQuery) (page api.Page, err er
 	return page, err
 }
 
-// presenter writes views for one user.
+// presenter builds the console's views for one user, with that user's language, time zone and role.
 type presenter struct {
 	Views
 	lang    diag.Language
 	zone    *time.Location
 	grant   api.Grant
-	site    []string // the flag of commands that selects the deployment
-	confirm string   // what the user types before an act with a warning
+	site    []string // the command-line flag that selects the deployment
+	confirm string   // what the user must type to confirm an action that has a warning
 }
 
+// presenterFor returns the presenter for the user of a request. It fails for an unsupported language.
 func (v Views) presenterFor(ctx context.Context, l api.Locale) (presenter, error) {
 	p := presenter{Views: v, zone: time.FixedZone("", l.Offset*60), grant: api.Grant{Role: api.Admin}}
 	if grant, limited := api.GrantOf(ctx); limited {
@@ -77,7 +78,9 @@ func (v Views) presenterFor(ctx context.Context, l api.Locale) (presenter, error
 	}
 
 	p.site = []string{"--site", v.Name}
-	if v.Environment != "" { // for the folder of the application, because the manager does not know where users have it
+	// These commands are meant to be run in the application's folder, because the manager does not know where users
+	// keep it.
+	if v.Environment != "" {
 		p.site = []string{"--at", v.Environment}
 		p.confirm = v.Environment
 	}
@@ -96,7 +99,7 @@ func (v Views) presenterFor(ctx context.Context, l api.Locale) (presenter, error
 // Translate translates a text, and removes escape sequences.
 func (p presenter) Translate(text i18n.Text) string { return sanitize.Plain(locale.In(p.lang, text)) }
 
-// translateAll translates the sentences that are not empty.
+// translateAll translates each text, and omits the empty ones.
 func (p presenter) translateAll(texts ...i18n.Text) (lines []string) {
 	for _, text := range texts {
 		if text != "" {
@@ -106,6 +109,7 @@ func (p presenter) translateAll(texts ...i18n.Text) (lines []string) {
 	return lines
 }
 
+// formatTime returns the time of day in the user's time zone.
 func (p presenter) clock(t time.Time) string { return t.In(p.zone).Format(time.TimeOnly) }
 
 func (p presenter) badge(tone api.Tone, label i18n.Text) api.Badge {
@@ -120,7 +124,7 @@ func (p presenter) timeFact(name i18n.Text, t time.Time) api.Fact {
 	return api.Fact{Name: p.Translate(name), Time: t}
 }
 
-// known returns the facts that have a value.
+// nonEmptyFacts returns the facts that have a text or a time.
 func known(facts ...api.Fact) []api.Fact {
 	return slices.DeleteFunc(facts, func(f api.Fact) bool { return f.Text == "" && f.Time.IsZero() })
 }
@@ -131,13 +135,15 @@ func (p presenter) linkTo(title i18n.Text, to url.Values) api.PageLink {
 	return api.PageLink{Title: p.Translate(title), Fragment: to.Encode()}
 }
 
-// act is an api.Act without its request and its language.
+// actionSpec describes an api.Act before it is translated and gets its request.
 type act struct {
+	// disabledReason is "" for an available action
 	title, warning, off i18n.Text
 	command, confirm    string
 }
 
-// offer completes an act with its request, and translates it. It is off if the user lacks the role of the route.
+// newAction returns the translated action that sends q to route. The action is disabled if the user lacks the role that
+// the route requires.
 func offer[Q, V any](p presenter, route api.Route[Q, V], q Q, a act) api.Act {
 	if !p.grant.Role.Includes(route.Role) {
 		a.off = i18n.Textf("this needs the role %s, and yours is %s", route.Role, p.grant.Role)
@@ -158,7 +164,7 @@ func offer[Q, V any](p presenter, route api.Route[Q, V], q Q, a act) api.Act {
 	}
 }
 
-// The warnings of acts.
+// These warnings are shown before an action is executed.
 const (
 	stops    i18n.Text = "This stops the instance and what runs on it. Instances that need it may stop too."
 	stopsAll i18n.Text = "This stops all software of the application. Its machines keep running."
@@ -169,7 +175,7 @@ const (
 	deletes  i18n.Text = "Undeploy recipes may delete data, and the disks of removed machines are lost."
 )
 
-// operationAct returns the act that sends an operation.
+// operationAction returns the action that sends an operation to the manager.
 func (p presenter) operationAct(title i18n.Text, op manager.Op, warning, off i18n.Text) api.Act {
 	q, err := api.RequestFor(op)
 	if err != nil {
@@ -186,7 +192,7 @@ func (p presenter) operationAct(title i18n.Text, op manager.Op, warning, off i18
 	return offer(p, api.PostOperation, q, act{title: title, command: command, warning: warning, off: off})
 }
 
-// command returns a command about the application.
+// commandLine returns a roboconf command line, with the flag that selects this deployment.
 func (p presenter) command(verb string, arguments ...string) string {
 	return shellword.Join(slices.Concat([]string{"roboconf", verb}, p.site, arguments)...)
 }

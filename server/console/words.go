@@ -10,10 +10,11 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// wordsFile is the module that gives the page its own words.
+// wordsFile is the path of the JavaScript module with the translations of the page's own texts.
 const wordsFile = "/words.js"
 
-// wordsModule returns the translations of pageTexts by language and English format.
+// wordsModule returns the source of that module. It has the translations of pageTexts, keyed by language and by English
+// format.
 var wordsModule = sync.OnceValue(func() []byte {
 	french := map[string]string{}
 	for _, text := range pageTexts {
@@ -24,8 +25,8 @@ var wordsModule = sync.OnceValue(func() []byte {
 	return fmt.Appendf(nil, "export const translations = %s;\n", table)
 })
 
-// pageTexts has the format of each text(…) in the scripts. They know only %s, in the English order. A test names the
-// formats that are missing or left over.
+// pageTexts lists the format of each text(…) call in the scripts. The scripts only support %s, with the arguments in
+// the English order. A test reports formats that are missing or unused.
 var pageTexts = []i18n.Text{
 	"Accepted: %s",
 	"Applications",

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
+// applicationJSON is an application in the JSON format of the Java platform.
 type applicationForm struct {
 	commonForm
 	Template string `json:"tplName,omitempty"`
@@ -32,7 +33,8 @@ func (h *handler) applicationForm(a application) applicationForm {
 	return f
 }
 
-// info summarizes an application by its first root that is deployed.
+// healthInfo summarizes an application by its first deployed root instance: "warn" if that has a problem, otherwise
+// "ok". It returns "" if no root instance is deployed.
 func info(list []manager.Status) string {
 	for _, st := range list {
 		switch {
@@ -57,6 +59,7 @@ func listApplications(c *call) error {
 	return replyList(c, list)
 }
 
+// createApplication creates an application from a template, and writes the current preferences into its folder.
 func createApplication(c *call) error {
 	f, err := readJSON[applicationForm](c)
 	if err = cmp.Or(err, c.checkAuthor()); err != nil {
@@ -93,6 +96,7 @@ func createApplication(c *call) error {
 	return reply(c, c.applicationForm(a))
 }
 
+// deleteApplication deletes an application and its icon. Only an admin may delete an application that was not uploaded.
 func deleteApplication(c *call, a application) error {
 	if err := api.Require(c.ctx(), api.Admin); err != nil && !a.running.Current().Uploaded() {
 		return denied.wrap(err)
@@ -110,8 +114,10 @@ func deleteApplication(c *call, a application) error {
 	})
 }
 
+// shutdownApplication undeploys all instances of an application.
 func shutdown(c *call, a application) error { return c.operate(a, manager.UndeployAll{}) }
 
+// setDescription replaces the description of an application with the request body.
 func describe(c *call, a application) error {
 	text, err := c.body()
 	if err != nil {
@@ -120,6 +126,7 @@ func describe(c *call, a application) error {
 	return c.operateAs("change the description", a, manager.Describe{Description: text})
 }
 
+// resynchronize makes the agents of an application publish their exports again.
 func resynchronize(c *call, a application) error {
 	if err := c.checkBroker(); err != nil {
 		return err
@@ -132,6 +139,8 @@ type bindingForm struct {
 	Bound bool   `json:"bound"`
 }
 
+// listBindings lists, for each external prefix that an application imports, the applications that can provide it and
+// whether they are bound.
 func listBindings(c *call, a application) error {
 	all := map[string][]bindingForm{}
 	for _, e := range a.running.Externals() {
@@ -144,20 +153,24 @@ func listBindings(c *call, a application) error {
 	return reply(c, all)
 }
 
+// addBinding binds one more application to an external prefix.
 func bind(c *call, a application) error {
 	return c.changeBinding(a, func(bound []string) []string { return append(bound, c.query.Get("bound-app")) })
 }
 
+// removeBinding unbinds one application from an external prefix.
 func unbind(c *call, a application) error {
 	return c.changeBinding(a, func(bound []string) []string {
 		return slices.DeleteFunc(bound, func(name string) bool { return name == c.query.Get("bound-app") })
 	})
 }
 
+// replaceBindings replaces all applications that are bound to an external prefix.
 func rebind(c *call, a application) error {
 	return c.changeBinding(a, func([]string) []string { return c.query["app"] })
 }
 
+// changeBinding applies change to the list of applications that are bound to the prefix in the parameter bound-tpl.
 func (c *call) changeBinding(a application, change func(bound []string) []string) error {
 	c.changing.Lock()
 	defer c.changing.Unlock()

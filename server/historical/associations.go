@@ -17,7 +17,8 @@ type associationForm struct {
 	Target    targetForm `json:"desc,omitzero"`
 }
 
-// listAssociations lists the default, the machines, then their components (RA-33).
+// listAssociations lists the target associations of an application: first the default target, then the target of each
+// machine, then the target of each machine component (RA-33).
 func listAssociations(c *call) error {
 	name := c.req.PathValue("name")
 	return replyState(c, func(m *manager.Manager) []associationForm {
@@ -63,6 +64,7 @@ type usageForm struct {
 	Referencing bool   `json:"referencing,omitempty,string"`
 }
 
+// targetUsage returns the applications and templates that use or reference the target with the given id.
 func usageOf(m *manager.Manager, id string) (list []usageForm) {
 	refers := func(a manager.Association) bool { return a.Target == id }
 	machines := m.Users(id)
@@ -88,13 +90,14 @@ func listUsage(c *call) error {
 	return replyState(c, func(m *manager.Manager) []usageForm { return usageOf(m, id) })
 }
 
-// owner is an application, or a template if that is set.
+// appOrTemplate is a template if the field template is set, and otherwise an application.
 type owner struct {
 	app      application
 	template *template.Template
 }
 
-// owner returns the template with a name and a version, or without a version the application.
+// findAppOrTemplate returns the template with the given name and version. If version is "", it returns the application
+// with that name.
 func (h *handler) owner(name, version string) (o owner, err error) {
 	if version == "" {
 		o.app, err = h.application(name)
@@ -104,11 +107,13 @@ func (h *handler) owner(name, version string) (o owner, err error) {
 	return o, err
 }
 
+// appOrTemplateInQuery returns the application or template that the parameters name and qualifier identify.
 func (c *call) ownerInQuery() (owner, error) {
 	o, err := c.owner(c.query.Get("name"), c.query.Get("qualifier"))
 	return o, badElement.wrap(err)
 }
 
+// templateID returns the ID of the template, or the zero value for an application.
 func (o owner) templateID() (none manager.TemplateID) {
 	if o.template == nil {
 		return none
@@ -118,6 +123,8 @@ func (o owner) templateID() (none manager.TemplateID) {
 
 func (o owner) String() string { return cmp.Or(o.app.Name, "the template "+o.templateID().String()) }
 
+// setAssociation associates a target with an application or a template, or with one of its instances or components.
+// With bind=false, it removes the association.
 func associate(c *call) error {
 	c.changing.Lock()
 	defer c.changing.Unlock()
@@ -128,7 +135,7 @@ func associate(c *call) error {
 	}
 
 	op := manager.Associate{Element: c.query.Get("elt"), Template: o.templateID()}
-	if c.flag("bind") { // otherwise the id does not count (RA-40)
+	if c.flag("bind") { // otherwise the id is ignored (RA-40)
 		t, err := c.target(c.req.PathValue("id"))
 		if err == nil && deployment.IsOwnTarget(t.ID) {
 			err = fmt.Errorf("%w; a machine gets it by bind=false", ownTargetError(t.ID))
@@ -153,6 +160,7 @@ func associate(c *call) error {
 	return c.manage(action, op)
 }
 
+// setHint adds or removes the hint that offers a target to an application or a template.
 func hint(c *call) error {
 	o, err := c.ownerInQuery()
 	if err != nil {

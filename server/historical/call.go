@@ -20,13 +20,13 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// The limits of bodies, in bytes.
+// These constants limit the size of request bodies, in bytes.
 const (
 	maxText     = 1 << 20 // JSON, properties, an icon, an archive of targets
 	maxTemplate = 256 << 20
 )
 
-// call is a request with its response.
+// call is one HTTP request together with its response.
 type call struct {
 	*handler
 	w     http.ResponseWriter
@@ -36,10 +36,10 @@ type call struct {
 
 func (c *call) ctx() context.Context { return c.req.Context() }
 
-// flag returns a parameter as Java reads a boolean.
+// boolParam returns a query parameter as a boolean. As in Java, only "true" in any letter case is true.
 func (c *call) flag(name string) bool { return strings.EqualFold(c.query.Get(name), "true") }
 
-// body returns the body, whatever type the client announces (RA-5).
+// readBody returns the request body as text, whatever content type the client announces (RA-5).
 func (c *call) body() (string, error) {
 	var text strings.Builder
 	err := copyAtMost(&text, c.req.Body, maxText)
@@ -59,9 +59,9 @@ func readJSON[V any](c *call) (value V, _ error) {
 	return value, nil
 }
 
-// file copies the part "file" of a form, and returns the name that the client gave it.
+// copyFilePart copies the part "file" of a multipart form, and returns the file name that the client sent.
 func (c *call) file(to io.Writer, limit int64) (name string, _ error) {
-	c.req.Body = http.MaxBytesReader(c.w, c.req.Body, limit+maxText) // for the other parts
+	c.req.Body = http.MaxBytesReader(c.w, c.req.Body, limit+maxText) // maxText leaves room for the other parts
 	form, err := c.req.MultipartReader()
 	for err == nil {
 		part, failed := form.NextPart()
@@ -73,6 +73,7 @@ func (c *call) file(to io.Writer, limit int64) (name string, _ error) {
 	return "", fmt.Errorf(`find the part "file" of a multipart form: %w`, err)
 }
 
+// copyAtMost copies like io.Copy, but fails if there are more than limit bytes.
 func copyAtMost(to io.Writer, from io.Reader, limit int64) error {
 	n, err := io.Copy(to, io.LimitReader(from, limit+1))
 	if n > limit {
@@ -82,10 +83,10 @@ func copyAtMost(to io.Writer, from io.Reader, limit int64) error {
 }
 
 func writeJSON[V any](w http.ResponseWriter, status int, value V) {
-	text, _ := json.Marshal(value) // forms have only texts, integers and booleans
+	text, _ := json.Marshal(value) // the JSON types have only strings, integers and booleans
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_, _ = w.Write(text) // the client may be gone
+	_, _ = w.Write(text) // the client may have disconnected
 }
 
 func reply[V any](c *call, value V) error {
@@ -93,16 +94,16 @@ func reply[V any](c *call, value V) error {
 	return nil
 }
 
-// replyList answers with an array, never with null (RA-6).
+// replyList responds with a JSON array, and never with null (RA-6).
 func replyList[V any](c *call, list []V) error { return reply(c, append([]V{}, list...)) }
 
 func replyText(c *call, text string) error {
 	c.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	_, _ = io.WriteString(c.w, text) // the client may be gone
+	_, _ = io.WriteString(c.w, text) // the client may have disconnected
 	return nil
 }
 
-// application is a snapshot of an application, with what acts on it.
+// application is a snapshot of an application, together with the running deployment through which it is changed.
 type application struct {
 	api.App
 	running *deployment.Running
@@ -110,6 +111,7 @@ type application struct {
 
 func (h *handler) manager() *managerd.Manager { return h.deployment.Manager() }
 
+// findApplication returns the named application. It fails if the application does not exist or is damaged.
 func (h *handler) application(name string) (application, error) {
 	app, _ := h.manager().App(name)
 	if app.Graph == nil {
@@ -120,7 +122,7 @@ func (h *handler) application(name string) (application, error) {
 	return application{app, d}, err
 }
 
-// applications returns those that are not damaged, sorted by name.
+// applications returns the applications that are not damaged, sorted by name.
 func (h *handler) applications() (list []application) {
 	for _, app := range h.manager().Apps() {
 		if a, err := h.application(app.Name); err == nil {
@@ -130,7 +132,7 @@ func (h *handler) applications() (list []application) {
 	return list
 }
 
-// onApp returns a handler for the application in the path.
+// withApp returns a handler that finds the application named in the URL path, and passes it to answer.
 func onApp(answer func(*call, application) error) func(*call) error {
 	return func(c *call) error {
 		a, err := c.application(c.req.PathValue("name"))
@@ -141,7 +143,7 @@ func onApp(answer func(*call, application) error) func(*call) error {
 	}
 }
 
-// appList is onApp for a list, which is empty for an unknown application (RA-6).
+// withAppList is like withApp for a handler that returns a list. For an unknown application, the list is empty (RA-6).
 func appList[V any](list func(*call, application) []V) func(*call) error {
 	return func(c *call) error {
 		a, err := c.application(c.req.PathValue("name"))
@@ -152,12 +154,12 @@ func appList[V any](list func(*call, application) []V) func(*call) error {
 	}
 }
 
-// operate requests an operation as POST /v1/operations does.
+// operate executes an operation on an application, as POST /v1/operations does.
 func (c *call) operate(a application, op manager.Op) error {
 	return c.operateAs(operation.Words(op), a, op)
 }
 
-// operateAs is operate with other words for the log of actions.
+// operateAs is like operate, but describes the operation as action in the log of actions.
 func (c *call) operateAs(action string, a application, op manager.Op) error {
 	if err := c.confirm(c.ctx(), a.running.Current().Record, op); err != nil {
 		return err
@@ -165,7 +167,8 @@ func (c *call) operateAs(action string, a application, op manager.Op) error {
 	return a.running.Audit(c.ctx(), action, func() error { return a.running.Do(c.ctx(), op) })
 }
 
-// audit does something that belongs to no application, and logs it among the actions of the oldest one.
+// runAudited calls do for an action that belongs to no application, and logs it among the actions of the oldest
+// application.
 func (c *call) audit(action string, do func() error) error {
 	oldest, err := c.deployment.Of(c.deployment.Current().Stored.Name)
 	if err != nil {
@@ -174,7 +177,8 @@ func (c *call) audit(action string, do func() error) error {
 	return oldest.Audit(c.ctx(), action, do)
 }
 
-// manage requests an operation that belongs to no application. It waits for the result also without its client.
+// operateGlobally executes an operation that belongs to no application. It waits for the result even if the client
+// disconnects.
 func (c *call) manage(action string, op manager.Op) error {
 	return c.audit(action, func() error {
 		_, err := c.manager().Do(context.WithoutCancel(c.ctx()), "", op)
@@ -182,6 +186,7 @@ func (c *call) manage(action string, op manager.Op) error {
 	})
 }
 
+// checkBroker returns an error unless the manager is connected to its broker.
 func (h *handler) checkBroker() error {
 	if h.manager().Bus().State().Status != bus.Ready {
 		return errors.New("the manager is not connected to its broker")
@@ -189,6 +194,7 @@ func (h *handler) checkBroker() error {
 	return nil
 }
 
+// newID returns a random ID in the form of a UUID.
 func newID() string { return idOf(rand.Text()) }
 
 // idOf returns a digest of names in the form of a UUID.

@@ -19,7 +19,7 @@ import (
 const (
 	commandDir = "commands/"
 	commandExt = ".commands"
-	runRecord  = "command" // the kind of a record of the history
+	runRecord  = "command" // the kind of history record for a command that was run
 )
 
 func listCommands(_ *call, a application) (names []string) {
@@ -31,7 +31,7 @@ func listCommands(_ *call, a application) (names []string) {
 	return names
 }
 
-// command returns the text of a command.
+// commandText returns the script of the named command.
 func (a application) command(name string) (string, error) {
 	for _, s := range a.Automation.Scripts {
 		if s.Name == commandDir+name+commandExt {
@@ -41,6 +41,7 @@ func (a application) command(name string) (string, error) {
 	return "", notFound.errorf("%s has no command %q", a.Name, name)
 }
 
+// readCommand responds with the script of a command, or with 204 if there is none.
 func readCommand(c *call, a application) error {
 	if text, _ := a.command(strings.TrimSuffix(c.req.PathValue("command"), commandExt)); text != "" {
 		return replyText(c, text)
@@ -49,7 +50,8 @@ func readCommand(c *call, a application) error {
 	return nil
 }
 
-// execute answers when the command has ended (RA-34). The command continues without its client.
+// executeCommand runs a command and responds when it has finished (RA-34). The command continues if the client
+// disconnects.
 func execute(c *call, a application) error {
 	op := manager.RunCommand{Command: strings.TrimSuffix(c.query.Get("command-name"), commandExt)}
 	op.By = api.CallerOf(c.ctx()).Name
@@ -81,7 +83,8 @@ func execute(c *call, a application) error {
 		}
 
 		switch last, err := c.manager().History(store.Query{Kind: runRecord, Operation: id, Limit: 1}); {
-		case len(last) == 0 || last[0].Run.Origin == manager.FromCommand: // those that it executes have the same id
+		// The commands that this command executes have the same id.
+		case len(last) == 0 || last[0].Run.Origin == manager.FromCommand:
 			return err
 		case last[0].Run.Failed:
 			return commandFailed.wrap(errors.New(last[0].Text.String()))
@@ -96,6 +99,7 @@ func execute(c *call, a application) error {
 	return err
 }
 
+// runResult is the Java platform's code for the result of a command.
 type runResult int
 
 const (
@@ -104,6 +108,7 @@ const (
 	runFailed
 )
 
+// runJSON is one run of a command in the history. Its times are in milliseconds.
 type runForm struct {
 	Application string         `json:"app"`
 	Command     string         `json:"cmd"`
@@ -114,7 +119,7 @@ type runForm struct {
 	Origin      manager.Origin `json:"origin"`
 }
 
-// runs returns the commands in the history, in the order of their ends.
+// commandRuns returns the command runs in the history, in the order in which they finished.
 func (c *call) runs() (list []runForm, _ error) {
 	records, err := c.manager().History(store.Query{App: c.query.Get("name"), Kind: runRecord, Limit: math.MaxInt})
 	for _, r := range slices.Backward(records) {
@@ -136,7 +141,7 @@ func (c *call) runs() (list []runForm, _ error) {
 	return list, err
 }
 
-// positive returns a parameter that is a number from 1 on, or else a default.
+// positiveParam returns a query parameter as an integer, or fallback if it is not a positive integer.
 func (c *call) positive(name string, otherwise int) int {
 	if n, err := strconv.Atoi(c.query.Get(name)); err == nil && n > 0 {
 		return n
@@ -144,10 +149,12 @@ func (c *call) positive(name string, otherwise int) int {
 	return otherwise
 }
 
+// splitIntoPages splits the runs into pages of the size that the request asks for.
 func (c *call) pages(list []runForm) [][]runForm {
 	return slices.Collect(slices.Chunk(list, c.positive("itemsPerPage", 20)))
 }
 
+// listRuns responds with one page of the command history, sorted as the request asks.
 func listRuns(c *call) error {
 	list, err := c.runs()
 	if err != nil {
@@ -183,6 +190,7 @@ func listRuns(c *call) error {
 	return reply(c, []runForm{})
 }
 
+// countPages responds with the number of pages of the command history.
 func countPages(c *call) error {
 	list, err := c.runs()
 	if err != nil {

@@ -19,7 +19,8 @@ const (
 	maxMessage    = 1000   // bytes
 )
 
-// message returns the text of an echo, which every timeline shows.
+// echoMessage returns the text that a check should echo. The text must be one short line, because every timeline shows
+// it.
 func (c *call) message() (string, error) {
 	text := c.query.Get("message")
 	if len(text) > maxMessage || strings.ContainsFunc(text, unicode.IsControl) {
@@ -28,6 +29,7 @@ func (c *call) message() (string, error) {
 	return text, nil
 }
 
+// pingManager checks that the manager is connected to its broker, and echoes the message as a notification.
 func checkManager(c *call) error {
 	text, err := c.message()
 	if err = cmp.Or(err, c.checkBroker()); err != nil {
@@ -38,7 +40,8 @@ func checkManager(c *call) error {
 	return replyText(c, "the manager is connected to its broker; the echo comes as a notification")
 }
 
-// instanceInQuery returns the instance whose path is in a parameter.
+// instanceInQuery returns the application that the request names, and its instance whose path is in the given
+// parameter.
 func (c *call) instanceInQuery(parameter string) (a application, st manager.Status, err error) {
 	if a, err = c.application(c.query.Get("application-name")); err == nil {
 		st, err = a.status(c.query.Get(parameter))
@@ -46,6 +49,7 @@ func (c *call) instanceInQuery(parameter string) (a application, st manager.Stat
 	return a, st, err
 }
 
+// pingAgent sends a message to the agent of a machine. The agent's echo arrives later as a notification.
 func checkAgent(c *call) error {
 	a, st, err := c.instanceInQuery("scoped-instance-path")
 	text, invalid := c.message()
@@ -76,7 +80,8 @@ type dependencyForm struct {
 	Resolved bool   `json:"resolved,string"`
 }
 
-// diagnose lists the prefixes that an instance imports. One is optional if all its variables are.
+// diagnoseImports lists the prefixes that an instance imports, and whether each is resolved. A prefix is optional if
+// all its variables are optional.
 func diagnose(g *model.Graph, st manager.Status) diagnosticForm {
 	list := []dependencyForm{}
 	for _, i := range g.Imports(g.Component(st.Component)) {

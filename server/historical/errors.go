@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// errorKind is a status with an error code of the Java platform.
+// errorKind is an HTTP status together with an error code of the Java platform.
 type errorKind struct {
 	status int
 	code   string
@@ -45,7 +45,7 @@ var (
 	notHinted      = errorKind{http.StatusInternalServerError, "REST_TARGET_HINT_ERROR"}
 )
 
-// statusError is an error with its kind.
+// statusError is an error with the kind that determines its response.
 type statusError struct {
 	error
 	kind     errorKind
@@ -54,7 +54,7 @@ type statusError struct {
 
 func (e *statusError) Unwrap() error { return e.error }
 
-// wrap gives an error this kind; nil stays nil.
+// wrap returns err with this kind attached, or nil if err is nil.
 func (k errorKind) wrap(err error) error {
 	if err == nil {
 		return nil
@@ -66,7 +66,7 @@ func (k errorKind) errorf(format string, args ...any) error {
 	return k.wrap(fmt.Errorf(format, args...))
 }
 
-// errorForm is the body of a failure (RA-8, D-8).
+// errorJSON is the body of an error response (RA-8, D-8).
 type errorForm struct {
 	Reason string   `json:"reason"`
 	Code   string   `json:"code"`
@@ -74,7 +74,7 @@ type errorForm struct {
 	Errors []string `json:"errors,omitempty"`
 }
 
-// fail answers with an error. kind is for one that has none.
+// replyError responds with an error. kind is the default for an error that does not imply a kind of its own.
 func (c *call) fail(err error, kind errorKind) {
 	form := errorForm{Reason: err.Error()}
 	own, hasKind := errors.AsType[*statusError](err)

@@ -1,7 +1,7 @@
 // Package historical serves the REST interface of the Java platform over the operations of a deployment.
 //
-// Its users have scripts, so routes, fields and statuses are those of Roboconf 0.10. docs/reference/historical-api.md
-// lists them, with the differences.
+// Existing scripts depend on this interface, so its routes, fields and statuses match Roboconf 0.10.
+// docs/reference/historical-api.md lists them, with the differences.
 package historical
 
 import (
@@ -25,12 +25,15 @@ import (
 type Confirm func(context.Context, deployment.Record, manager.Op) error
 
 type handler struct {
-	deployment *deployment.Running // with any application, even a removed one
+	// deployment is the deployment as seen from any one of its applications, which may even have been removed.
+	deployment *deployment.Running
 	guard      *web.Guard
 	confirm    Confirm
 	mux        *http.ServeMux
-	dir        string     // has settings and icons
-	changing   sync.Mutex // held by requests that change what they have read; never while a body arrives
+	dir        string // holds the settings and icons
+	// changeMu is held by requests that read something and then change it. It is never held while a request body is
+	// read.
+	changing sync.Mutex
 }
 
 // New returns the handler for all paths that begin with /roboconf-. The caller has checked Host and Origin.
@@ -44,6 +47,8 @@ func New(d *deployment.Running, guard *web.Guard, confirm Confirm) http.Handler 
 	return h
 }
 
+// ServeHTTP cleans the path of a request and routes it. A request for an unknown route must be authenticated before it
+// gets its 404 or 405.
 func (h *handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	if req.Method == http.MethodOptions { // RA-10
 		w.Header().Set("Allow", "GET, DELETE, POST, OPTIONS")
@@ -65,6 +70,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	}}, w, req)
 }
 
+// serveRoute authenticates a request, calls the handler of its route, and writes any error as the response.
 func (h *handler) serve(r route, w http.ResponseWriter, req *http.Request) {
 	// ParseQuery drops a parameter with a semicolon, and undeploy-all without its path would undeploy everything.
 	query, malformed := url.ParseQuery(strings.ReplaceAll(req.URL.RawQuery, ";", "%3B"))
@@ -90,8 +96,8 @@ func (h *handler) serve(r route, w http.ResponseWriter, req *http.Request) {
 	}
 }
 
-// The cookies of D-6. Pages may read the marker, but not the session. For other clients the marker is the session
-// too, because WsClient of the platform keeps no other cookie.
+// These are the cookies of D-6. Scripts of a page may read the marker cookie, but not the session cookie. For clients
+// other than browsers, the marker also holds the session, because the Java platform's WsClient keeps no other cookie.
 const (
 	markerCookie  = "roboconf-sid"
 	sessionCookie = "roboconf-session"
@@ -99,6 +105,8 @@ const (
 
 var errOneApplication = errors.New("the historical interface needs a token for all applications")
 
+// authenticate returns an error unless the request has a token or session with the given role for all applications. On
+// success, it replaces c.req with a request that carries the grant.
 func (c *call) admit(role api.Role) error {
 	if role == api.Anyone {
 		return nil
@@ -117,7 +125,7 @@ func (c *call) admit(role api.Role) error {
 	return nil
 }
 
-// session returns the secret in the cookie; "" for none.
+// sessionSecret returns the session secret from the request's cookies, or "" if there is none.
 func (c *call) session() string {
 	for _, name := range []string{sessionCookie, markerCookie} {
 		if cookie, err := c.req.Cookie(name); err == nil {
@@ -127,7 +135,8 @@ func (c *call) session() string {
 	return ""
 }
 
-// login ignores the user, because the token has a name.
+// login starts a session with the token in the password header, and sets the cookies. It ignores the user name, because
+// the token has its own name.
 func login(c *call) error {
 	session, err := c.guard.Login(c.req.Context(), c.req.Header.Get("p"))
 	switch {
@@ -150,17 +159,20 @@ func login(c *call) error {
 	return nil
 }
 
+// logout ends the session and clears its cookies.
 func logout(c *call) error {
 	c.setCookie(http.Cookie{Name: markerCookie, MaxAge: -1})
 	c.setCookie(http.Cookie{Name: sessionCookie, MaxAge: -1, HttpOnly: true})
 
-	if err := c.guard.Logout(c.session()); !errors.As(err, new(*api.Error)) { // otherwise it was no session
+	// an api.Error means that there was no session
+	if err := c.guard.Logout(c.session()); !errors.As(err, new(*api.Error)) {
 		return err
 	}
 
 	return nil
 }
 
+// setCookie sets a same-site cookie for all paths. The cookie is secure if the request came over HTTPS.
 func (c *call) setCookie(cookie http.Cookie) {
 	cookie.Path = "/"
 	cookie.SameSite = http.SameSiteStrictMode

@@ -17,12 +17,12 @@ import (
 
 const (
 	iconName = "application"
-	// iconPolicy gives an SVG file that is opened as a page an origin of its own and no script; see the directive
-	// sandbox of the W3C's Content Security Policy.
+	// iconPolicy gives an SVG file that is opened as a page its own origin, and disables its scripts; see the sandbox
+	// directive of the W3C's Content Security Policy.
 	iconPolicy = "sandbox; default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'"
 )
 
-// imageType returns the media type of an icon by its name; "" for another file.
+// imageType returns the media type of an image by its file extension, or "" if the file cannot be an icon.
 func imageType(file string) string {
 	switch extension := strings.ToLower(filepath.Ext(file)); extension {
 	case ".jpeg", ".gif", ".png":
@@ -36,7 +36,7 @@ func imageType(file string) string {
 	return ""
 }
 
-// images returns the files of a folder that can be icons.
+// imageFiles returns the paths of the files in dir that can be icons.
 func images(dir string) (files []string) {
 	entries, _ := os.ReadDir(dir) // most of these folders do not exist
 	for _, e := range entries {
@@ -47,7 +47,8 @@ func images(dir string) (files []string) {
 	return files
 }
 
-// findIcon returns the only image, or else application.*, of the first folder that has one; "" for none.
+// findIcon returns the icon in the first of the folders that has one, or "" if none has. The icon of a folder is its
+// only image, or else the image named application.*.
 func findIcon(dirs ...string) string {
 	for _, dir := range dirs {
 		files := images(dir)
@@ -61,7 +62,8 @@ func findIcon(dirs ...string) string {
 	return ""
 }
 
-// templateIconDir returns the folder for an uploaded icon. It is apart, because stored templates never change.
+// templateIconDir returns the folder for the uploaded icon of a template. It is outside the template, because stored
+// templates never change.
 func (h *handler) templateIconDir(id template.ID) string {
 	return filepath.Join(h.dir, "icons", idOf(id.Name, id.Version))
 }
@@ -79,7 +81,7 @@ func (h *handler) applicationIcon(a application) string {
 	return findIcon(h.applicationIconDir(a), ofTemplate, filepath.Join(a.running.Source, "descriptor"))
 }
 
-// iconPath returns the path of an icon below /roboconf-icons; "" without a file.
+// iconPath returns the URL path of an icon below /roboconf-icons, or "" if file is "".
 func iconPath(file, owner string) string {
 	if file == "" {
 		return ""
@@ -149,7 +151,7 @@ func uploadIcon(c *call) error {
 	return nil
 }
 
-// saveIcon writes an image, then removes the others of its folder (RA-21).
+// saveIcon writes an image, and then removes the other images in the same folder (RA-21).
 func saveIcon(file string, image []byte) (err error) {
 	if err := writeFile(file, image); err != nil {
 		return err
@@ -164,6 +166,7 @@ func saveIcon(file string, image []byte) (err error) {
 	return err
 }
 
+// writeFile writes a file atomically, and creates its folder if necessary.
 func writeFile(file string, content []byte) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return err

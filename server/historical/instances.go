@@ -19,7 +19,7 @@ import (
 // parentTimeout is how long a new instance waits for a parent that was posted at the same time (RA-32).
 const parentTimeout = 2 * time.Second
 
-// The data of an instance that the manager sets.
+// These are the keys of the instance data that the manager sets.
 const (
 	applicationKey = "application.name"
 	addressKey     = "ip.address"
@@ -35,7 +35,7 @@ type componentForm struct {
 func componentForms(g *model.Graph, components ...*model.Component) (list []componentForm) {
 	for _, c := range components {
 		f := componentForm{c.Name, g.Installer(c)}
-		if g.IsMachine(c) { // in any letter case
+		if g.IsMachine(c) { // the installer may be written in any letter case
 			f.Installer = model.MachineInstaller
 		}
 		list = append(list, f)
@@ -48,6 +48,8 @@ func listComponents(_ *call, a application) []componentForm {
 	return componentForms(a.Graph, a.Graph.Components()...)
 }
 
+// listChildren lists the components that can be children of the named component, or the root components if no component
+// is named.
 func listChildren(c *call, a application) []componentForm {
 	if c.query.Get("component-name") == "" {
 		return componentForms(a.Graph, a.Graph.Roots()...)
@@ -55,10 +57,12 @@ func listChildren(c *call, a application) []componentForm {
 	return c.related(a.Graph, a.Graph.Children)
 }
 
+// listAncestors lists the components that can host the named component.
 func listAncestors(c *call, a application) []componentForm {
 	return c.related(a.Graph, a.Graph.Ancestors)
 }
 
+// relatedComponents applies relation to the component that the request names. It returns nil for an unknown component.
 func (c *call) related(g *model.Graph, relation func(*model.Component) []*model.Component) []componentForm {
 	if component := g.Component(c.query.Get("component-name")); component != nil {
 		return componentForms(g, relation(component)...)
@@ -85,6 +89,7 @@ type instanceIndex struct {
 	redactor  *release.Redactor // nil for a client that may see all values
 }
 
+// newInstanceIndex indexes the instances of an application. Unless showsValues is set, the index redacts hidden values.
 func indexOf(a api.App, showsValues bool) instanceIndex {
 	x := instanceIndex{
 		app:       a.Name,
@@ -102,7 +107,8 @@ func indexOf(a api.App, showsValues bool) instanceIndex {
 	return x
 }
 
-// form describes an instance; an unknown one only by name and path. Secrets in exports stay references.
+// toJSON returns the description of the instance at path. An unknown instance has only its name and path. Secrets in
+// exports remain references.
 func (x instanceIndex) form(path string) instanceForm {
 	f := instanceForm{Name: path[strings.LastIndexByte(path, '/')+1:], Path: path, Exports: map[string]string{}}
 
@@ -122,7 +128,7 @@ func (x instanceIndex) form(path string) instanceForm {
 
 	f.Data[addressKey] = st.Address
 	f.Data[machineKey] = st.MachineID
-	if model.Parent(path) == "" { // the loader has given it the name of the template
+	if model.Parent(path) == "" { // the loader has set this key to the name of the template
 		f.Data[applicationKey] = x.app
 	}
 
@@ -136,7 +142,7 @@ func (x instanceIndex) form(path string) instanceForm {
 		f.Component = componentForms(x.graph, c)[0]
 	}
 
-	for !st.Machine { // every root is one
+	for !st.Machine { // every root instance is a machine
 		st = x.statuses[model.Parent(st.Path)]
 	}
 
@@ -155,6 +161,7 @@ func (x instanceIndex) form(path string) instanceForm {
 
 func (c *call) instancePath() string { return c.query.Get("instance-path") }
 
+// instanceStatus returns the status of the instance at path, or a 404 error.
 func (a application) status(path string) (manager.Status, error) {
 	st, exists := a.Status(path)
 	if !exists {
@@ -163,6 +170,7 @@ func (a application) status(path string) (manager.Status, error) {
 	return st, nil
 }
 
+// listInstances lists the children of the instance in the request, or all its descendants with all-children=true.
 func listInstances(c *call, a application) (list []instanceForm) {
 	x := indexOf(a.App, release.MaySeeValues(c.ctx()))
 	parent := c.instancePath()
@@ -176,6 +184,7 @@ func listInstances(c *call, a application) (list []instanceForm) {
 	return list
 }
 
+// changeState requests a new state for one instance.
 func changeState(c *call, a application) error {
 	state, err := lifecycle.ParseState(c.query.Get("new-state"))
 	if err != nil {
@@ -222,6 +231,8 @@ func removeInstance(c *call, a application) error {
 	return c.operate(a, manager.Remove{Path: c.instancePath()})
 }
 
+// addInstance adds the posted instance below its parent. An instance with its own exports or data requires the author
+// role.
 func addInstance(c *call, a application) error {
 	f, err := readJSON[instanceForm](c)
 	if err != nil {
@@ -233,7 +244,7 @@ func addInstance(c *call, a application) error {
 		return err
 	}
 
-	if len(i.Overrides)+len(i.Data) > 0 { // recipes and targets get them
+	if len(i.Overrides)+len(i.Data) > 0 { // these values are passed to recipes and targets
 		if err := cmp.Or(api.Require(c.ctx(), api.Author), c.checkAuthor()); err != nil {
 			return denied.errorf("add an instance with its own exports or data: %w", err)
 		}
@@ -243,7 +254,8 @@ func addInstance(c *call, a application) error {
 	within, cancel := context.WithTimeout(c.ctx(), parentTimeout)
 	defer cancel()
 
-	_ = c.manager().Wait(within, a.Name, func(now api.App) bool { // the manager refuses a parent that did not come
+	// The error is ignored, because the manager rejects the operation if the parent is still missing.
+	_ = c.manager().Wait(within, a.Name, func(now api.App) bool {
 		_, exists := now.Status(parent)
 		return exists || parent == ""
 	})
@@ -252,7 +264,8 @@ func addInstance(c *call, a application) error {
 	return c.operateAs(action, a, manager.Add{Parent: parent, Instance: i})
 }
 
-// instance returns what a client has posted. Exports with the value of the component are no overrides (RA-32).
+// toInstance converts a posted instance to the model. An export that has the same value as in the component does not
+// become an override (RA-32).
 func (f instanceForm) instance(g *model.Graph) (*model.Instance, error) {
 	c := g.Component(f.Component.Name)
 	if c == nil {

@@ -13,8 +13,9 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// postedJob begins the name of the script of a job that a client has posted; its id follows. Other jobs get an id from
-// their application and their file, because the applications of a template have equal files.
+// postedJobPrefix starts the script name of a job that a client has posted; the job's id follows it. Other jobs get an
+// id that is derived from their application and their file, because the applications of one template have the same
+// files.
 const postedJob = "@"
 
 type jobForm struct {
@@ -27,10 +28,12 @@ type jobForm struct {
 	script model.Script
 }
 
+// textJSON is the JSON object in which the Java platform wraps a single string.
 type textForm struct {
 	Text string `json:"s"`
 }
 
+// allJobs returns the scheduled jobs of all applications, sorted by name.
 func (h *handler) jobs() (list []jobForm) {
 	for _, a := range h.applications() {
 		for _, s := range a.Automation.Scripts {
@@ -73,6 +76,8 @@ func readJob(c *call) error {
 	return reply(c, j)
 }
 
+// saveJob creates or updates a scheduled job, and responds with its id. If the job has moved to another application, it
+// is removed from the previous one.
 func saveJob(c *call) error {
 	for _, name := range []string{"job-name", "app-name", "cmd-name", "cron"} {
 		if strings.TrimSpace(c.query.Get(name)) == "" { // RA-56
@@ -121,6 +126,7 @@ func saveJob(c *call) error {
 	return reply(c, textForm{id})
 }
 
+// checkJob validates the id, the cron expression and the script of a job.
 func checkJob(id, times string, s model.Script) error {
 	if !model.IsTargetID(id) {
 		return badJob.errorf("save the job %q: an id has up to 64 letters, digits, dots, dashes or underscores", id)
@@ -137,11 +143,12 @@ func checkJob(id, times string, s model.Script) error {
 	return nil
 }
 
+// scriptsWithout returns a copy of the application's scripts without the named script.
 func (a application) scriptsWithout(name string) []model.Script {
 	return slices.DeleteFunc(slices.Clone(a.Automation.Scripts), func(s model.Script) bool { return s.Name == name })
 }
 
-// deleteJob also succeeds for a job that does not exist.
+// deleteJob deletes the job whose id is in the URL path. It also succeeds if the job does not exist.
 func deleteJob(c *call) error {
 	c.changing.Lock()
 	defer c.changing.Unlock()
@@ -153,6 +160,7 @@ func deleteJob(c *call) error {
 	return nil
 }
 
+// removeJob removes the script of a job from its application.
 func (c *call) removeJob(j jobForm) error {
 	a, err := c.application(j.Application)
 	if err != nil {

@@ -14,9 +14,11 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/release"
 )
 
-// writeTimeout is how long a client may not read. Its queue is the ring of the feed, so it delays nobody (RA-72).
+// writeTimeout is how long a client may go without reading. The client's queue is the feed's ring buffer, so a slow
+// client delays nobody else (RA-72).
 const writeTimeout = 10 * time.Second
 
+// notification is a WebSocket message in the format of the Java platform.
 type notification struct {
 	Event       feed.What       `json:"event,omitempty"`
 	Application applicationForm `json:"app,omitzero"`
@@ -25,17 +27,18 @@ type notification struct {
 	Message     *string         `json:"msg,omitempty"`
 }
 
-// notify sends notifications until the client, its token or the manager ends.
+// serveNotifications upgrades the request to a WebSocket and sends notifications, until the client disconnects, its
+// token becomes invalid or the manager stops.
 func notify(c *call) error {
-	events := c.manager().Feed().Subscribe(0, 0) // before the client knows that it is connected
+	events := c.manager().Feed().Subscribe(0, 0) // subscribe before the client learns that it is connected
 	defer events.Close()
 
 	n := c.newNotifier(release.MaySeeValues(c.ctx()))
 
-	// The front has checked Origin, and also knows the address of a proxy.
+	// Package web has already checked Origin, and unlike this library it knows the address of a proxy.
 	conn, err := websocket.Accept(c.w, c.req, &websocket.AcceptOptions{InsecureSkipVerify: true})
 	if err != nil {
-		return nil // Accept has answered
+		return nil // Accept has already responded
 	}
 
 	var reader sync.WaitGroup
@@ -50,13 +53,14 @@ func notify(c *call) error {
 		cancel()
 	})
 
-	_ = events.Follow(ctx, func(e feed.Event) error { // the client only learns that the connection has ended
+	// The error is dropped: the client only sees that the connection is closed.
+	_ = events.Follow(ctx, func(e feed.Event) error {
 		next, ok := n.translate(e)
 		if !ok {
 			return nil
 		}
 
-		text, _ := json.Marshal(next) // it has only texts
+		text, _ := json.Marshal(next) // a notification has only strings
 		within, cancel := context.WithTimeout(ctx, writeTimeout)
 		defer cancel()
 
@@ -66,7 +70,8 @@ func notify(c *call) error {
 	return nil
 }
 
-// discardFrames reads until the connection ends (RA-70). Conn.CloseRead would end it at the first message.
+// discardFrames reads and discards messages until the connection is closed (RA-70). Conn.CloseRead would close the
+// connection at the first message.
 func discardFrames(ctx context.Context, conn *websocket.Conn) {
 	conn.SetReadLimit(maxText)
 
@@ -82,7 +87,8 @@ func discardFrames(ctx context.Context, conn *websocket.Conn) {
 	}
 }
 
-// notifier turns events into notifications. It remembers the last forms, because a deleted subject has none any more.
+// notifier converts events to notifications. It remembers the last description of each application and template,
+// because a deleted one can no longer be described.
 type notifier struct {
 	*handler
 	knownApps      map[string]knownApp
@@ -90,6 +96,7 @@ type notifier struct {
 	showsValues    bool                    // see release.MaySeeValues
 }
 
+// knownApp is what a notifier remembers about an application, including the instances of its previous version.
 type knownApp struct {
 	version     uint64
 	form        applicationForm
@@ -106,7 +113,8 @@ func (h *handler) newNotifier(showsValues bool) notifier {
 	return n
 }
 
-// readApp returns the latest known state of an application. It reads an unchanged one only on request.
+// refreshApp updates and returns the last known state of an application. If the version is unchanged, the state is only
+// rebuilt if force is set.
 func (n notifier) readApp(name string, always bool) knownApp {
 	known := n.knownApps[name]
 	if a, err := n.application(name); err == nil && (always || a.Version != known.version) {
@@ -118,14 +126,16 @@ func (n notifier) readApp(name string, always bool) knownApp {
 	return known
 }
 
+// refreshTemplates updates the remembered descriptions of the existing templates.
 func (n notifier) readTemplates() {
-	s, _ := n.settings() // the list of templates reports a damaged file
+	s, _ := n.settings() // the route that lists templates reports a damaged file
 	for _, t := range n.templates() {
 		n.knownTemplates[t.String()] = n.templateForm(t, s)
 	}
 }
 
-// translate returns the notification for an event; false if it has none.
+// notificationFor returns the notification for an event, or false if the event causes none. It also updates what the
+// notifier remembers.
 func (n notifier) translate(e feed.Event) (notification, bool) {
 	next := notification{Event: e.What}
 	switch {
@@ -156,6 +166,7 @@ func (n notifier) translate(e feed.Event) (notification, bool) {
 	return next, true
 }
 
+// changedTemplate returns the description of the template that an event refers to, and forgets a deleted template.
 func (n notifier) changedTemplate(e feed.Event) templateForm {
 	n.readTemplates()
 	f, known := n.knownTemplates[e.Template]

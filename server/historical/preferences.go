@@ -26,13 +26,15 @@ const (
 	settingsFormat = 1
 )
 
-// settings are what clients have set and the manager has no place for.
+// settings are the values that clients have set and that the manager itself does not store.
 type settings struct {
-	Version     int                 `json:"version"`
-	Preferences map[string]string   `json:"preferences,omitempty"`
-	Tags        map[string][]string `json:"tags,omitempty"` // by template; they replace those of its descriptor
+	Version     int               `json:"version"`
+	Preferences map[string]string `json:"preferences,omitempty"`
+	// Tags has the tags of each template. They replace the tags in the template's descriptor.
+	Tags map[string][]string `json:"tags,omitempty"`
 }
 
+// readSettings reads the stored settings. Their maps are never nil, even after an error.
 func (h *handler) settings() (settings, error) {
 	stored, err := jsonfile.Read[settings](filepath.Join(h.dir, settingsFile), settingsFormat)
 	s := settings{settingsFormat, map[string]string{}, map[string][]string{}}
@@ -41,7 +43,7 @@ func (h *handler) settings() (settings, error) {
 	return s, err
 }
 
-// changeSettings needs the lock of changes.
+// changeSettings reads the settings, applies change and stores them. The caller must hold h.changeMu.
 func (h *handler) changeSettings(change func(settings)) error {
 	s, err := h.settings()
 	if err != nil {
@@ -72,6 +74,7 @@ type preferenceForm struct {
 	Category string `json:"category"`
 }
 
+// categoryOf returns the category under which the Java platform lists a preference.
 func categoryOf(key string) string {
 	switch prefix, _, _ := strings.Cut(key, "."); prefix {
 	case "mail", "email":
@@ -85,7 +88,8 @@ func categoryOf(key string) string {
 	return "miscellaneous"
 }
 
-// preferences returns the values that count: defaults, those of clients, and the limit that the manager has.
+// effectivePreferences returns the preferences that are in effect: the defaults, overridden by the values that clients
+// have set, and by the manager's machine limit.
 func (h *handler) preferences() (map[string]string, error) {
 	ports := strings.ReplaceAll(strings.Trim(fmt.Sprint(model.ForbiddenPorts), "[]"), " ", ",")
 	all := map[string]string{languageKey: "EN", portsKey: ports}
@@ -128,6 +132,7 @@ func listPreferences(c *call) error {
 	return replyList(c, list)
 }
 
+// savePreference validates, stores and applies one preference.
 func savePreference(c *call) error {
 	c.changing.Lock()
 	defer c.changing.Unlock()
@@ -136,7 +141,7 @@ func savePreference(c *call) error {
 
 	value := c.query.Get("value")
 	all, err := c.preferences()
-	if err != nil || value == target.Masked { // it stands for the stored secret
+	if err != nil || value == target.Masked { // the mask stands for the stored secret, which is kept
 		return err
 	}
 	if key == portsKey && value != all[key] {
@@ -156,6 +161,7 @@ func savePreference(c *call) error {
 	})
 }
 
+// checkPreference returns an error if a preference has an empty key or an invalid value. Unknown keys are accepted.
 func checkPreference(key, value string) error {
 	switch _, known := targetkeys.Known(targetkeys.Preferences, key); {
 	case key == "":
@@ -169,7 +175,8 @@ func checkPreference(key, value string) error {
 	return nil
 }
 
-// applyPreference passes a limit to the manager, and other keys to the applications that were created here.
+// applyPreference puts a changed preference into effect. It passes a machine limit to the manager, and writes any other
+// key to the applications that were created through this interface.
 func (c *call) applyPreference(key string, all map[string]string) (err error) {
 	if key == maximumKey || key == strictKey {
 		limits, _, invalid := preferences.Parse(withValues("", all)).Limits()
@@ -188,7 +195,8 @@ func (c *call) applyPreference(key string, all map[string]string) (err error) {
 	return err
 }
 
-// writePreferences writes the values that concern the messages of an application into its folder.
+// writePreferences writes preferences into the folder of an application. It writes only the known keys that concern the
+// application's messages.
 func writePreferences(dir string, values map[string]string) error {
 	values = maps.Clone(values)
 	maps.DeleteFunc(values, func(key, _ string) bool {

@@ -11,7 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// masked returns values without secrets (TG-161): those that keys describe as such, and others by their names.
+// maskSecrets returns values with the secrets masked (TG-161). A value is a secret if keys says so or, if keys does not
+// describe it, if its name suggests so.
 func masked(values map[string]string, keys []targetkeys.Key) map[string]string {
 	var about target.Description
 	for name := range values {
@@ -22,7 +23,8 @@ func masked(values map[string]string, keys []targetkeys.Key) map[string]string {
 	return about.Public(values)
 }
 
-// mapValues returns a text of properties with other values. Lines whose value stays are kept as they are.
+// mapValues returns the text of a properties file in which each value is replaced by the result of change. Lines whose
+// value is unchanged are kept as they are.
 func mapValues(text string, change func(key, value string) string) string {
 	var b strings.Builder
 	for _, line := range properties.Parse(text).Lines {
@@ -38,8 +40,8 @@ func mapValues(text string, change func(key, value string) string) string {
 	return b.String()
 }
 
-// withValues returns a text of properties in which keys have values. New keys come first, because the last line may
-// lack its end.
+// withValues returns the text of a properties file in which the given keys have the given values. New keys are put
+// first, because the last line may lack a newline.
 func withValues(text string, values map[string]string) string {
 	missing := maps.Clone(values)
 	text = mapValues(strings.TrimPrefix(text, "\uFEFF"), func(key, old string) string {

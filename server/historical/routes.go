@@ -9,13 +9,14 @@ import (
 const restRoot = "/roboconf-dm"
 
 type route struct {
-	request string // method and path; below restRoot unless it begins with /roboconf-
+	// request is the method and the path. The path is relative to restRoot, unless it starts with /roboconf-.
+	request string
 	role    api.Role
-	answer  func(*call) error // 200 without a body if it writes nothing
+	answer  func(*call) error // if it writes nothing, the response is an empty 200
 	refusal errorKind         // for errors without a kind of their own
 }
 
-// pattern returns the route for http.ServeMux.
+// pattern returns the route as a pattern for http.ServeMux.
 func (r route) pattern() string {
 	if strings.Contains(r.request, " /roboconf-") {
 		return r.request

@@ -21,7 +21,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// maxTargets limits the targets of an archive.
+// maxTargets limits the number of targets in an archive.
 const maxTargets = 100
 
 type targetForm struct {
@@ -32,14 +32,15 @@ type targetForm struct {
 	Default     bool   `json:"default,omitempty,string"`
 }
 
-// targetFormOf describes a target for an application or a template with some associations.
+// toTargetJSON describes a target. associations are those of one application or template, and tell whether the target
+// is its default.
 func targetFormOf(t manager.Target, of []manager.Association) targetForm {
 	p := t.Properties
 	isDefault := slices.Contains(of, manager.Association{Target: t.ID})
 	return targetForm{t.ID, p["name"], p["handler"], p["description"], isDefault}
 }
 
-// replyState answers with a list that is read from the state machine.
+// replyState responds with the list that read returns from the manager's state machine.
 func replyState[V any](c *call, read func(*manager.Manager) []V) error {
 	list, err := managerd.Query(c.ctx(), c.manager(), read)
 	if err != nil {
@@ -60,6 +61,7 @@ func (c *call) target(id string) (manager.Target, error) {
 
 var errNoTarget = errors.New("there is no target")
 
+// listTargets lists all targets, or only those that are offered to the application or template in the request.
 func listTargets(c *call) error {
 	id := manager.TemplateID{Name: c.query.Get("name"), Version: c.query.Get("qualifier")}
 	return replyState(c, func(m *manager.Manager) (list []targetForm) {
@@ -95,7 +97,8 @@ func describeTarget(c *call) error {
 	return reply(c, targetFormOf(t, nil))
 }
 
-// readTarget masks the secrets of all handlers, so that a change of the handler reveals none (RA-44).
+// readTarget responds with the properties of a target. It masks the keys that are secret for any target handler, so
+// that changing the handler reveals no secret (RA-44).
 func readTarget(c *call) error {
 	t, err := c.target(c.req.PathValue("id"))
 	if err != nil {
@@ -112,6 +115,7 @@ func readTarget(c *call) error {
 	})})
 }
 
+// parseTarget parses and validates the properties of a target. origin names the text in error messages.
 func parseTarget(what, text string) (manager.Target, error) {
 	t, err := template.ParseTarget(what, text)
 	switch err = cmp.Or(err, properties.Parse(text).Err()); {
@@ -129,6 +133,7 @@ func ownTargetError(id string) error {
 	return fmt.Errorf("the id %s is reserved for a target that the deployment defines itself", id)
 }
 
+// saveTarget creates a target from the request body, or updates the target in the parameter target-id.
 func saveTarget(c *call) error {
 	text, err := c.body()
 	if err != nil {
@@ -149,14 +154,15 @@ func saveTarget(c *call) error {
 		return badTarget.wrap(err)
 	}
 
-	if err := c.manage("save the target "+op.ID, op); err != nil { // the id is taken
+	if err := c.manage("save the target "+op.ID, op); err != nil { // the id is already in use
 		return notSaved.wrap(err)
 	}
 
 	return replyText(c, op.ID)
 }
 
-// changedTarget returns a target with a new text, in which masks stand for the stored secrets.
+// changedTarget returns the existing target id with text as its new properties. Masked values in text are replaced by
+// the stored secrets.
 func (c *call) changedTarget(id, text string) (manager.Target, error) {
 	old, err := c.target(id)
 	if err != nil {
@@ -183,7 +189,7 @@ func (c *call) changedTarget(id, text string) (manager.Target, error) {
 	return t, err
 }
 
-// uploadTargets defines all targets of an archive, or none.
+// uploadTargets creates all targets in an uploaded archive. If one fails, none is kept.
 func uploadTargets(c *call) error {
 	var archive bytes.Buffer
 	if _, err := c.file(&archive, maxText); err != nil {
@@ -212,14 +218,14 @@ func uploadTargets(c *call) error {
 	return replyList(c, ids) // RA-41
 }
 
-// readTargets returns the targets in a zip archive. It writes no file, so the names of entries can do no harm.
+// readTargets returns the targets in a zip archive. It writes no file, so malicious entry names can do no harm.
 func readTargets(content []byte) (list []manager.Target, _ error) {
 	archive, err := zip.NewReader(bytes.NewReader(content), int64(len(content)))
 	if err != nil {
 		return nil, fmt.Errorf("open the archive: %w", err)
 	}
 
-	var texts strings.Builder // of all entries, which share one limit
+	var texts strings.Builder // the texts of all entries, which share one size limit
 	for _, f := range archive.File {
 		if path.Ext(f.Name) != ".properties" || textfile.IsStray(path.Base(f.Name)) {
 			continue
@@ -252,7 +258,7 @@ func readTargets(content []byte) (list []manager.Target, _ error) {
 	return list, nil
 }
 
-// deleteTarget also succeeds for a target that does not exist.
+// deleteTarget deletes the target whose id is in the URL path. It also succeeds if the target does not exist.
 func deleteTarget(c *call) error {
 	switch t, err := c.target(c.req.PathValue("id")); {
 	case errors.Is(err, errNoTarget):

@@ -19,7 +19,7 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// commonForm has the fields that templates and applications share.
+// commonJSON has the JSON fields that templates and applications share.
 type commonForm struct {
 	Name        string            `json:"name"`
 	DisplayName string            `json:"displayName,omitempty"`
@@ -29,7 +29,8 @@ type commonForm struct {
 	Icon        string            `json:"icon,omitempty"`
 }
 
-// setExternals sets what other applications get, by the variables of the graph (MOD-130), and what they must give.
+// setExternals fills in the variables that are exported to other applications, keyed by their names in the graph
+// (MOD-130), and the prefixes that are imported from other applications.
 func (f *commonForm) setExternals(g *model.Graph, prefix string, exports []model.Export) {
 	f.Imports = deployment.ExternalPrefixes(g, g.Components()...)
 	f.Exports = map[string]string{}
@@ -70,6 +71,7 @@ func (h *handler) templateForm(t *template.Template, s settings) templateForm {
 	return f
 }
 
+// templates returns the templates that are not damaged.
 func (h *handler) templates() []*template.Template {
 	return slices.DeleteFunc(h.manager().Templates(), func(t *template.Template) bool { return t.Damaged != nil })
 }
@@ -83,7 +85,7 @@ func (h *handler) template(name, version string) (*template.Template, error) {
 	return nil, notFound.errorf("there is no template %q with the version %q", name, version)
 }
 
-// matches reports whether a parameter is missing, or one of some values (RA-20).
+// matchesFilter reports whether a query parameter is either missing or equal to one of values (RA-20).
 func (c *call) matches(parameter string, values ...string) bool {
 	return c.query.Get(parameter) == "" || slices.Contains(values, c.query.Get(parameter))
 }
@@ -105,12 +107,13 @@ func listTemplates(c *call) error {
 	return replyList(c, list)
 }
 
+// refuseFetch answers the routes that would load a template from a URL or a local folder. It always fails.
 func refuseFetch(*call) error {
 	return errors.New("the manager loads no template from an address or a folder that a client names; " +
 		"send a zip archive to POST /applications/templates")
 }
 
-// checkAuthor refuses an author whose recipes would run on the host of the manager.
+// checkAuthor returns an error if the caller is not an admin and the caller's recipes would run on the manager's host.
 func (c *call) checkAuthor() error {
 	if api.Require(c.ctx(), api.Admin) == nil {
 		return nil
@@ -118,6 +121,7 @@ func (c *call) checkAuthor() error {
 	return refused.wrap(c.deployment.CheckAuthor())
 }
 
+// uploadTemplate loads a template from an uploaded zip archive.
 func uploadTemplate(c *call) error {
 	s, err := c.settings()
 	if err = cmp.Or(c.checkAuthor(), err); err != nil {
@@ -144,7 +148,8 @@ func uploadTemplate(c *call) error {
 	})
 }
 
-// loadError gives an error of an upload its status.
+// loadError attaches the matching kind to an error from loading an uploaded template. Problems of an invalid template
+// are listed in the given language.
 func loadError(err error, language diag.Language) error {
 	invalid, isInvalid := errors.AsType[*template.Refused](err)
 	switch {
@@ -199,6 +204,7 @@ func deleteTemplate(c *call) error {
 	})
 }
 
+// setTags replaces the tags of a template.
 func setTags(c *call) error {
 	c.changing.Lock()
 	defer c.changing.Unlock()

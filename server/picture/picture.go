@@ -12,21 +12,24 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// Cache has the picture of each application, for all readers. The zero value is ready to use, from any goroutine.
+// Cache holds the picture of each application, for all readers. The zero value is ready to use, and it is safe for
+// concurrent use.
 type Cache struct {
 	mu     sync.Mutex
 	byName map[string]entry
 }
 
 type entry struct {
-	model   *model.Application
-	drawn   map[diagram.Options]*diagram.Picture // for the next model, so that boxes keep their order
+	model *model.Application
+	// diagrams are the starting point for the layout of the next model, so that boxes keep their order.
+	drawn   map[diagram.Options]*diagram.Picture
 	folded  *scene.Folded
 	picture api.Picture
 }
 
-// Of returns the picture of an application, which callers must not change. find returns the present state of any
-// application. Readers that wait during a computation thus share the next one, however often the model changes.
+// Of returns the picture of the named application, which callers must not change. find returns the current state of any
+// application. It is called under the lock, so readers that wait during one computation share the next computation,
+// however often the model changes.
 func (c *Cache) Of(name string, find func(name string) (api.App, bool)) api.Picture {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -67,11 +70,12 @@ func (c *Cache) Of(name string, find func(name string) (api.App, bool)) api.Pict
 	return next.picture
 }
 
-// large is the number of boxes above which a picture is no overview.
+// maxOverviewBoxes is the number of boxes above which a picture no longer works as an overview.
 const large = 200
 
-// windows returns the sizes for which a number of boxes is laid out: those of a projector, half a screen and a phone.
-// A large picture is scrolled anyway, so it is computed and sent only for the first.
+// windowSizes returns the window sizes for which a picture with the given number of boxes is laid out: a projector,
+// half a screen and a phone. A large picture has to be scrolled anyway, so it is computed and sent only for the first
+// size.
 func windows(boxes int) []diagram.Options {
 	all := []diagram.Options{{Width: 150, Height: 40}, {Width: 90, Height: 36}, {Width: 44, Height: 36}}
 	if boxes > large {
@@ -80,6 +84,7 @@ func windows(boxes int) []diagram.Options {
 	return all
 }
 
+// toAPILayout converts a diagram to the layout that is sent to the console.
 func layoutOf(p *diagram.Picture) api.Layout {
 	l := api.Layout{Folded: p.Zoom == diagram.Machines, Width: p.W, Height: p.H, Boxes: make([]api.Box, len(p.Boxes))}
 	for i, b := range p.Boxes {

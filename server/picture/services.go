@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// serviceLayouts returns the services of an application for each window.
+// serviceLayouts lays out the services of an application for each window size. It returns nil if there are too many
+// services.
 func serviceLayouts(f *scene.Folded, app *model.Application) (layouts []api.Layout) {
 	if len(f.Graph.Nodes) > large {
 		return nil
@@ -35,7 +36,8 @@ func serviceLayouts(f *scene.Folded, app *model.Application) (layouts []api.Layo
 
 		for i, drawn := range p.Boxes {
 			b := &l.Boxes[i]
-			for _, c := range f.Copies[drawn.ID] { // a backup that rests says nothing about its server
+			// Jobs are left out, because an idle backup job says nothing about the state of its server.
+			for _, c := range f.Copies[drawn.ID] {
 				parts := slices.DeleteFunc(slices.Clone(c.Parts), func(path string) bool { return jobs[path] })
 				b.Copies = append(b.Copies, append([]string{c.Path}, parts...))
 			}
@@ -51,7 +53,8 @@ func serviceLayouts(f *scene.Folded, app *model.Application) (layouts []api.Layo
 	return layouts
 }
 
-// addBadges gives a box the number and the states of its copies, and returns the other texts.
+// addBadges adds the replica count and the position of the replica states to a box. It returns the remaining texts as
+// labels.
 func addBadges(b *api.Box, texts []diagram.Text) (others []api.PictureLabel) {
 	for _, t := range texts {
 		switch t.Kind {

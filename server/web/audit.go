@@ -21,27 +21,30 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// auditFile is a file of the audit. There are two, so that readers and strangers cannot push changes out of it.
+// auditFile is the name of an audit log file. There are two files, so that requests of readers and strangers cannot
+// push the changes out of the log.
 type auditFile string
 
 const (
-	changes       auditFile = "audit.log"    // admitted requests that need more than a reader
+	changes       auditFile = "audit.log"    // admitted requests that need more than the reader role
 	otherRequests auditFile = "requests.log" // reading, logins and refusals
 )
 
 const (
-	maxAuditSize = 4 << 20 // of a file; a full one replaces the older one
+	maxAuditSize = 4 << 20 // per file; a full file replaces the previous backup file
 	maxAuditPath = 300
 	olderSuffix  = ".1"
 )
 
-// audit appends records to the files in a folder.
+// auditLog appends records to the audit files in a folder.
 type audit struct {
 	dir   string
 	mu    sync.Mutex
 	reads rate
 }
 
+// add appends a record to an audit file, and first rotates the file if it is full. Identical successful reads are only
+// recorded once a minute.
 func (a *audit) add(to auditFile, r api.AuditRecord) error {
 	isRead := to == otherRequests && r.Status == http.StatusOK && strings.HasPrefix(r.Request, http.MethodGet)
 	if isRead && a.reads.add(r.Client+" "+r.Name+" "+r.Request, 1) > 1 { // a console repeats its requests
@@ -66,7 +69,7 @@ func (a *audit) add(to auditFile, r api.AuditRecord) error {
 	return errors.Join(json.NewEncoder(f).Encode(r), f.Close())
 }
 
-// Audit returns the records that are kept, the oldest first.
+// Audit returns the records of the audit log, oldest first.
 func (s *Site) Audit() (list []api.AuditRecord, _ error) {
 	s.audit.mu.Lock()
 	defer s.audit.mu.Unlock()
@@ -78,7 +81,7 @@ func (s *Site) Audit() (list []api.AuditRecord, _ error) {
 		}
 
 		for line := range bytes.Lines(text) {
-			if r := (api.AuditRecord{}); json.Unmarshal(line, &r) == nil { // a full disk cuts lines
+			if r := (api.AuditRecord{}); json.Unmarshal(line, &r) == nil { // a full disk can leave truncated lines
 				list = append(list, r)
 			}
 		}
@@ -88,15 +91,18 @@ func (s *Site) Audit() (list []api.AuditRecord, _ error) {
 	return list, nil
 }
 
-// exchange is a response with the record of its request. The record has no query and no body, which may have secrets.
+// auditedResponse is a response writer that also builds the audit record of its request. The record omits the query and
+// the body, which may contain secrets.
 type exchange struct {
 	http.ResponseWriter
 	record api.AuditRecord
-	log    auditFile // "" for none
+	log    auditFile // "" if the request is not recorded
 }
 
 type exchangeKey struct{}
 
+// newAuditedResponse wraps w, and returns a copy of req whose context carries the wrapper. It also sets the deadline
+// for reading the request body.
 func newExchange(w http.ResponseWriter, req *http.Request) (*exchange, *http.Request) {
 	client, _, _ := net.SplitHostPort(req.RemoteAddr)
 	request := req.Method + " " + req.URL.EscapedPath()
@@ -115,13 +121,15 @@ func newExchange(w http.ResponseWriter, req *http.Request) (*exchange, *http.Req
 	return x, req.WithContext(context.WithValue(req.Context(), exchangeKey{}, x))
 }
 
-// exchangeOf returns the exchange of a request; an unused one if that did not come over TCP.
+// auditedResponseOf returns the audited response in a request's context. If the request did not come over TCP, it
+// returns an empty one that is never recorded.
 func exchangeOf(ctx context.Context) *exchange {
 	x, _ := ctx.Value(exchangeKey{}).(*exchange)
 	return cmp.Or(x, &exchange{})
 }
 
-// admit chooses the file for a request that needs a role, and lets its body take any time.
+// markAdmitted chooses the audit file by the role that the request needed, and removes the deadline for reading its
+// body.
 func (x *exchange) admit(needed api.Role) {
 	x.log = changes
 	if api.Reader.Includes(needed) {
@@ -134,10 +142,11 @@ func (x *exchange) setReadDeadline(at time.Time) {
 	_ = http.NewResponseController(x).SetReadDeadline(at) // reading reports a closed connection
 }
 
+// WriteHeader records the status and writes it.
 func (x *exchange) WriteHeader(status int) {
 	x.record.Status = status
 	x.ResponseWriter.WriteHeader(status)
 }
 
-// Unwrap is for http.ResponseController.
+// Unwrap returns the underlying writer, for http.ResponseController.
 func (x *exchange) Unwrap() http.ResponseWriter { return x.ResponseWriter }

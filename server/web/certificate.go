@@ -16,7 +16,8 @@ import (
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
-// certificate is a certificate in files. They are read again each minute, so that a renewal needs no restart.
+// certificate is a TLS certificate that is loaded from files. The files are read again once a minute, so that a renewal
+// needs no restart.
 type certificate struct {
 	file, keyFile string
 
@@ -33,6 +34,8 @@ func loadCertificate(file, keyFile string) (*certificate, error) {
 	return &certificate{file: file, keyFile: keyFile, pair: &pair, read: time.Now()}, nil
 }
 
+// current returns the certificate, after reloading it if a minute has passed. If reloading fails, the previous
+// certificate is kept.
 func (c *certificate) current() *tls.Certificate {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -47,13 +50,14 @@ func (c *certificate) current() *tls.Certificate {
 	return c.pair
 }
 
-// covers reports whether the certificate, which may be nil, is for a host.
+// coversHost reports whether the certificate is valid for host. c may be nil.
 func (c *certificate) covers(host string) bool {
 	return c != nil && c.current().Leaf.VerifyHostname(host) == nil
 }
 
-// ownCertificate returns the self-signed certificate in a file. Clients pin it, so it is only made again for another
-// host. It is no authority, so trusting it vouches for no other name.
+// ensureSelfSigned returns the self-signed certificate in file, and creates it if necessary. Clients pin the
+// certificate, so it is only replaced if it has expired or does not cover host. It is not a certificate authority, so
+// trusting it vouches for no other name.
 func ownCertificate(file, host string) (*certificate, error) {
 	if c, _ := loadCertificate(file, file); c.covers(host) && time.Now().Before(c.pair.Leaf.NotAfter) {
 		return c, nil
@@ -88,7 +92,7 @@ func ownCertificate(file, host string) (*certificate, error) {
 	return loadCertificate(file, file)
 }
 
-// selfSign returns a certificate and its new key, as PEM.
+// selfSign generates a key, signs the certificate template with it, and returns both in PEM format.
 func selfSign(about *x509.Certificate) ([]byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

@@ -15,12 +15,12 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// Handlers answer the requests that the site lets pass.
+// Handlers answer the requests that pass the site's checks.
 type Handlers struct {
-	API        http.Handler // gets requests that have the role of their route
-	Console    http.Handler // gets requests without a token
-	Historical http.Handler // admits its requests itself, with the Guard
-	// Translate returns a refusal of the site in the language of a request; nil for English.
+	API        http.Handler // gets requests whose token has the role of their route
+	Console    http.Handler // gets requests without any token check
+	Historical http.Handler // authenticates its requests itself, with the Guard
+	// Translate translates an error of the site into the language of a request. If it is nil, errors are in English.
 	Translate func(*http.Request, *api.Error) *api.Error
 }
 
@@ -28,10 +28,10 @@ const (
 	contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 		"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 	historicalPrefix = "/roboconf-"
-	maxReaderBody    = 4 << 10 // of a request that anyone, or any reader, may send
+	maxReaderBody    = 4 << 10 // for the body of a request that needs at most the reader role
 )
 
-// ServeHTTP answers a request that came over TCP or through a tunnel.
+// ServeHTTP answers a request that came over TCP or through a tunnel, and records it in the audit log.
 func (s *Site) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	x, req := newExchange(w, req)
 	defer s.finish(x)
@@ -48,6 +48,7 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	}
 }
 
+// writeAuditRecord appends the record of a finished request to the audit log, unless the request is not to be recorded.
 func (s *Site) finish(x *exchange) {
 	if x.log == "" {
 		return
@@ -60,6 +61,8 @@ func (s *Site) finish(x *exchange) {
 	}
 }
 
+// dispatch checks the Host and Origin headers, and passes the request to the API, the historical interface or the
+// console.
 func (s *Site) route(x *exchange, req *http.Request) error {
 	p := s.port.Load()
 	path := req.URL.Path
@@ -84,16 +87,17 @@ func (s *Site) route(x *exchange, req *http.Request) error {
 	return nil
 }
 
-// serveAPI passes a request on if it has the role of its route. The handler gets the path that was checked.
+// serveAPI passes a request to the API handler if its token has the role of the route and may access the application.
+// The handler gets exactly the path that was checked.
 func (s *Site) serveAPI(x *exchange, req *http.Request, application, path string) (err error) {
-	role := api.Reader // for the error that there is no such route
+	role := api.Reader // required to learn that a route does not exist
 	for _, e := range api.Routes() {
 		if e.Method == req.Method && e.Path == path {
 			role = e.Role
 		}
 	}
 
-	if role == api.Anyone { // the error for an unknown application would name the others
+	if role == api.Anyone { // the error for an unknown application would reveal the others
 		application = ""
 		req = req.Clone(api.WithGrant(req.Context(), api.Grant{Role: api.Anyone}))
 	} else if req, err = s.Admit(req, Bearer(req), role); err != nil {
@@ -122,7 +126,7 @@ func (s *Site) serveAPI(x *exchange, req *http.Request, application, path string
 	return nil
 }
 
-// Bearer returns the token of a request, see RFC 6750, section 2.1.
+// Bearer returns the bearer token of a request, or "" if there is none; see RFC 6750, section 2.1.
 func Bearer(req *http.Request) string {
 	if scheme, token, _ := strings.Cut(req.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") {
 		return token
@@ -130,7 +134,8 @@ func Bearer(req *http.Request) string {
 	return ""
 }
 
-// checkHost refuses names that are not the manager's. A page can point its own name at this host, but not an address.
+// checkHost rejects a request whose Host header is not one of the manager's names. IP addresses are accepted, because a
+// foreign page can point its own DNS name at this host, but not an address.
 func (p *port) checkHost(req *http.Request) error {
 	host := strings.ToLower((&url.URL{Host: req.Host}).Hostname())
 	if net.ParseIP(host) != nil || host == "localhost" || slices.Contains(p.names, host) || p.certificate.covers(host) {
@@ -139,8 +144,9 @@ func (p *port) checkHost(req *http.Request) error {
 	return api.ErrForeign.Errorf("this manager is not known as %q; if it should be, set manager.url", host)
 }
 
-// checkOrigin refuses what a browser sends for another page, except for following a link to the console. Browsers
-// leave Origin out of plain GET requests; Sec-Fetch-Site covers those, see the W3C's Fetch Metadata.
+// checkOrigin rejects requests that a browser sends on behalf of another page, except for following a link to the
+// console. Browsers omit Origin from plain GET requests, so Sec-Fetch-Site is checked too; see the W3C's Fetch
+// Metadata.
 func (p *port) checkOrigin(req *http.Request) error {
 	own := "http://" + req.Host
 	if req.TLS != nil {
@@ -157,6 +163,7 @@ func (p *port) checkOrigin(req *http.Request) error {
 	return nil
 }
 
+// writeError responds with an error as JSON, and closes the connection.
 func (s *Site) writeError(w http.ResponseWriter, req *http.Request, err error) {
 	e, coded := errors.AsType[*api.Error](err)
 	if !coded {
@@ -177,6 +184,6 @@ func (s *Site) writeError(w http.ResponseWriter, req *http.Request, err error) {
 		marshal = i18n.Marshal
 	}
 
-	text, _ := marshal(e)              // it has only strings
-	_, _ = w.Write(append(text, '\n')) // the client may be gone
+	text, _ := marshal(e)              // the error has only strings
+	_, _ = w.Write(append(text, '\n')) // the client may have disconnected
 }

@@ -10,25 +10,29 @@ import (
 	"github.com/roboconf/workbench/server/access"
 )
 
-// The limits.
+// These constants are the rate limits.
 const (
-	maxRefusals = 30  // a minute, of one address; a valid token still passes, so nobody locks others out
-	maxLogins   = 120 // a minute, of one address; a class may share one
-	maxRequests = 500 // at a time, of one token and its sessions
-	maxClients  = 10_000
+	// maxRefusals is the limit per minute and address. A valid token is still accepted, so nobody can lock others out.
+	maxRefusals = 30
+	// maxLogins is the limit per minute and address. A whole class may share one address.
+	maxLogins = 120
+	// maxOpenRequests limits the concurrent requests of one token and its sessions.
+	maxRequests = 500
+	// maxClients limits the number of clients that are counted separately.
+	maxClients = 10_000
 )
 
-// Guard admits requests by their secrets.
+// Guard authenticates requests by their secrets, and enforces the rate limits.
 type Guard struct {
 	Tokens *access.Store
 
 	refusals, logins rate
 	mu               sync.Mutex
-	running          map[string]int // requests, by the name of their grant
+	running          map[string]int // the number of open requests, by the name of their grant
 }
 
-// Admit returns a request with its api.Grant and its api.Caller, if a secret has a role. The context of the request
-// ends with the secret.
+// Admit checks that a secret is valid and has the given role, and returns a copy of the request that carries its
+// api.Grant and api.Caller. The context of that request is canceled when the secret expires or is removed.
 func (g *Guard) Admit(req *http.Request, secret string, role api.Role) (*http.Request, error) {
 	x := exchangeOf(req.Context())
 
@@ -64,7 +68,7 @@ func (g *Guard) Admit(req *http.Request, secret string, role api.Role) (*http.Re
 	return req, nil
 }
 
-// Login begins a session with a token or a link. ctx is that of the request.
+// Login starts a session with a token or a link. ctx must be the context of the request.
 func (g *Guard) Login(ctx context.Context, secret string) (api.Credential, error) {
 	x := exchangeOf(ctx)
 	if g.logins.add(x.record.Client, 0) >= maxLogins {
@@ -84,7 +88,7 @@ func (g *Guard) Login(ctx context.Context, secret string) (api.Credential, error
 	return c, nil
 }
 
-// Logout ends a session. One that has ended already is no error.
+// Logout ends a session. It is not an error if the session has already ended.
 func (g *Guard) Logout(secret string) error {
 	if grant, err := g.Tokens.Check(secret); err == nil {
 		return g.Tokens.Logout(grant)
@@ -92,7 +96,8 @@ func (g *Guard) Logout(secret string) error {
 	return nil
 }
 
-// refuse counts a refusal and returns its error. Past the limit, only the first one of a minute is audited.
+// countRefusal counts a refused request and returns the error to send: err, or api.ErrTooMany if a client without a
+// valid token has exceeded the limit. Beyond the limit, only the first refusal of each minute is audited.
 func (g *Guard) refuse(x *exchange, err error) error {
 	n := g.refusals.add(x.record.Client+" "+x.record.Name, 1)
 	if n <= maxRefusals+1 {
@@ -106,6 +111,7 @@ func (g *Guard) refuse(x *exchange, err error) error {
 	return err
 }
 
+// addOpenRequests adds n to the number of open requests of a grant, and returns the new number.
 func (g *Guard) count(name string, n int) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -118,13 +124,14 @@ func (g *Guard) count(name string, n int) int {
 	return g.running[name]
 }
 
-// rate counts by client, and begins again each minute.
+// minuteCounter counts events per client, and resets all counts every minute.
 type rate struct {
 	mu     sync.Mutex
 	since  time.Time
 	counts map[string]int
 }
 
+// add adds n to the count of a client, and returns the new count.
 func (r *rate) add(client string, n int) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -135,7 +142,7 @@ func (r *rate) add(client string, n int) int {
 	}
 
 	if _, known := r.counts[client]; !known && len(r.counts) >= maxClients {
-		client = "" // the rest share a count, which bounds the memory
+		client = "" // further clients share one count, which bounds the memory
 	}
 
 	r.counts[client] += n

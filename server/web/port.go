@@ -34,16 +34,16 @@ const (
 	loopback       = "127.0.0.1"
 )
 
-// port is a TCP port of the site. It does not change. One without a listener is closed.
+// port is a TCP port of the site. It is not modified once it is in use. A port without a listener is closed.
 type port struct {
 	api.Listening
 	listener    net.Listener
 	certificate *certificate // nil without TLS
-	names       []string     // of this host, in lower case
-	stop        func()       // ends its requests
+	names       []string     // the names of this host, in lower case
+	stop        func()       // cancels the port's requests
 }
 
-// checkSettings returns what is wrong with settings.
+// checkSettings returns an error if the listen settings are invalid.
 func checkSettings(q api.ListenSettings) error {
 	_, number, err := net.SplitHostPort(q.Listen)
 	_, notNumber := strconv.ParseUint(number, 10, 16)
@@ -65,14 +65,16 @@ func checkSettings(q api.ListenSettings) error {
 	return nil
 }
 
-// openPort listens as settings say. If they leave the number open, it is the last one, or else any.
+// openPort listens on the address in s. If s does not fix the port number, it tries the number that was used last, and
+// then any free port.
 func openPort(dir string, s settings) (p *port, err error) {
 	p = &port{Listening: api.Listening{ListenSettings: s.ListenSettings}}
 	host, number, _ := net.SplitHostPort(cmp.Or(s.Listen, loopback+":0"))
 	if number != "0" {
 		p.listener, err = net.Listen("tcp", s.Listen)
 	} else if s.Port != 0 {
-		p.listener, _ = net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(s.Port))) // another program may have it
+		// The error is ignored, because another program may have taken the port.
+		p.listener, _ = net.Listen("tcp", net.JoinHostPort(host, strconv.Itoa(s.Port)))
 	}
 
 	if p.listener == nil && err == nil {
@@ -92,7 +94,8 @@ func openPort(dir string, s settings) (p *port, err error) {
 
 func (p *port) address() *net.TCPAddr { return p.listener.Addr().(*net.TCPAddr) }
 
-// identify sets the URL, the names and the certificate. Only loopback goes without TLS.
+// setUpAddress determines the port's URL and host names, and loads or creates its certificate. Only a loopback port
+// works without TLS.
 func (p *port) identify(dir, host string) (err error) {
 	at := p.address()
 	if at.IP.IsUnspecified() {
@@ -118,7 +121,7 @@ func (p *port) identify(dir, host string) (err error) {
 			p.Fingerprint = fmt.Sprintf("sha256:%x", sha256.Sum256(der))
 			p.PEM = string(certificatePEM(der))
 		}
-	case p.URL == "": // otherwise a proxy has the certificate
+	case p.URL == "": // otherwise a proxy terminates TLS
 		u.Scheme = "http"
 	}
 
@@ -127,7 +130,7 @@ func (p *port) identify(dir, host string) (err error) {
 	return err
 }
 
-// serve answers the requests of a port until that is closed.
+// startServing makes p the site's port, and answers its requests in the background until p is closed.
 func (s *Site) serve(p *port) {
 	ctx, stop := context.WithCancel(context.Background())
 	p.stop = stop
@@ -145,7 +148,7 @@ func (s *Site) serve(p *port) {
 		})
 	}
 
-	s.work.Go(func() { _ = server.Serve(l) }) // until the listener is closed
+	s.work.Go(func() { _ = server.Serve(l) }) // returns when the listener is closed
 
 	s.work.Go(func() {
 		<-ctx.Done()
@@ -153,12 +156,12 @@ func (s *Site) serve(p *port) {
 		defer cancel()
 
 		if server.Shutdown(within) != nil {
-			_ = server.Close() // of the clients that do not read
+			_ = server.Close() // disconnects the clients that do not read
 		}
 	})
 }
 
-// NewServer returns a server for the site, with its limits. Its requests end with ctx.
+// NewServer returns an HTTP server for the site, with the site's limits. Its requests are canceled together with ctx.
 func (s *Site) NewServer(ctx context.Context) *http.Server {
 	return &http.Server{
 		Handler:           s,
@@ -170,9 +173,10 @@ func (s *Site) NewServer(ctx context.Context) *http.Server {
 	}
 }
 
+// countConnection counts the open connections. It is the server's ConnState hook.
 func (s *Site) countConnection(_ net.Conn, state http.ConnState) {
 	switch state {
-	case http.StateNew: // net/http calls it before Serve can return
+	case http.StateNew: // net/http reports this state before Serve can return
 		s.connections.Add(1)
 		s.work.Add(1)
 	case http.StateClosed, http.StateHijacked:
@@ -181,7 +185,7 @@ func (s *Site) countConnection(_ net.Conn, state http.ConnState) {
 	}
 }
 
-// close frees the port. It does not wait for requests, because it may be called by one.
+// close frees the port and cancels its requests. It does not wait for them, because one of them may be the caller.
 func (p *port) close() {
 	if p.listener != nil {
 		_ = p.listener.Close() // nothing is buffered

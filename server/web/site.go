@@ -1,7 +1,7 @@
 // Package web serves a manager on TCP.
 //
-// It holds everything that a port needs and a unix socket does not: TLS, the checks of Host and Origin, tokens, roles,
-// limits and the audit. It knows the table of routes, but none of their handlers.
+// It has everything that a TCP port needs and a unix socket does not: TLS, the checks of Host and Origin, tokens,
+// roles, rate limits and the audit log. It knows the table of routes, but none of their handlers.
 package web
 
 import (
@@ -25,14 +25,14 @@ const (
 	formatVersion = 1
 )
 
-// settings are stored, so that the next manager listens at the same place.
+// settings are stored in a file, so that the next manager listens on the same address.
 type settings struct {
 	Version int `json:"version"`
 	api.ListenSettings
-	Port int `json:"port,omitempty"` // that was used last; 0 if the site is closed
+	Port int `json:"port,omitempty"` // the port number used last; 0 if the site is closed
 }
 
-// Site is a manager as browsers and clients with tokens see it.
+// Site is the TCP front end of a manager, which browsers and clients with tokens use.
 type Site struct {
 	*Guard
 	dir         string
@@ -43,13 +43,13 @@ type Site struct {
 	connections atomic.Int64
 	work        sync.WaitGroup
 
-	mu       sync.Mutex // guards the rest, and changes of port
+	mu       sync.Mutex // guards the fields below, and changes of port
 	settings settings
 	closed   bool
 }
 
-// Open returns the site with its files in a folder, which need not exist. It does not listen before Resume or Listen.
-// handlers is called for the first request.
+// Open returns the site whose files are in dir, which need not exist. The site does not listen until Resume or Listen
+// is called. handlers is called once, for the first request.
 func Open(dir string, log *slog.Logger, handlers func(*Guard) Handlers) (*Site, error) {
 	tokens, err := access.Open(filepath.Join(dir, "tokens.json"))
 	if err != nil {
@@ -73,20 +73,21 @@ func Open(dir string, log *slog.Logger, handlers func(*Guard) Handlers) (*Site, 
 	return s, nil
 }
 
-// Listening describes the port.
+// Listening returns the settings and the state of the TCP port.
 func (s *Site) Listening() api.Listening { return s.port.Load().Listening }
 
 // Connected reports whether a client is connected to the port.
 func (s *Site) Connected() bool { return s.connections.Load() > 0 }
 
-// Resume listens where the last manager did, unless this one does. It may be called again after a failure, which
-// Listening reports.
+// Resume listens where the previous manager did, unless the site is already listening. A failure is reported by
+// Listening, and Resume may then be called again.
 func (s *Site) Resume() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.resume()
 }
 
+// resumeLocked implements Resume. The caller must hold s.mu.
 func (s *Site) resume() {
 	last := s.port.Load()
 	if last.listener != nil || s.settings.Port == 0 {
@@ -101,7 +102,8 @@ func (s *Site) resume() {
 	}
 }
 
-// EnsureListening listens unless the site does: as its settings say, otherwise on loopback.
+// EnsureListening opens the port unless it is already open. It uses the stored settings or, if there are none,
+// loopback.
 func (s *Site) EnsureListening() (_ api.Listening, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -113,7 +115,8 @@ func (s *Site) EnsureListening() (_ api.Listening, err error) {
 	return s.Listening(), err
 }
 
-// Listen changes the settings; empty ones close the port. If they do not work, the former ones stay.
+// Listen changes the listen settings; empty settings close the port. If the new settings do not work, the previous
+// settings stay in effect.
 func (s *Site) Listen(q api.ListenSettings) (_ api.Listening, err error) {
 	if err := checkSettings(q); err != nil {
 		return api.Listening{}, api.ErrBadRequest.Errorf("%w", err)
@@ -126,7 +129,7 @@ func (s *Site) Listen(q api.ListenSettings) (_ api.Listening, err error) {
 		return now, nil
 	}
 
-	s.port.Swap(&port{}).close() // the new settings may need its number
+	s.port.Swap(&port{}).close() // the new settings may need the same port number
 
 	if q.Listen == "" {
 		err = s.save(settings{})
@@ -138,6 +141,7 @@ func (s *Site) Listen(q api.ListenSettings) (_ api.Listening, err error) {
 	return s.Listening(), err
 }
 
+// listenLocked opens a port, stores its settings and starts serving. The caller must hold s.mu.
 func (s *Site) open(wanted settings) error {
 	if s.closed {
 		return api.ErrEnded
@@ -162,6 +166,7 @@ func (s *Site) open(wanted settings) error {
 	return nil
 }
 
+// saveSettings stores the settings if they have changed. The caller must hold s.mu.
 func (s *Site) save(next settings) error {
 	next.Version = formatVersion
 
@@ -177,7 +182,7 @@ func (s *Site) save(next settings) error {
 	return nil
 }
 
-// Close ends all requests of the port, and waits for that.
+// Close closes the port, cancels all its requests and waits for them to finish.
 func (s *Site) Close() {
 	s.mu.Lock()
 	s.closed = true
