@@ -21,13 +21,15 @@ import (
 
 // withQueryFiles validates a plan query, and returns a copy of d that plans with the files that the query names. draft
 // is the folder of these files if they were uploaded, and "" otherwise.
-func (d managed) planning(ctx context.Context, q api.PlanQuery) (with managed, draft string, err error) {
+func (d managedApp) withQueryFiles(
+	ctx context.Context, q api.PlanQuery,
+) (withFiles managedApp, draft string, err error) {
 	if err := checkQuery(q, d.Environment); err != nil {
 		return d, "", err
 	}
 
 	if !q.Back {
-		draft, err = d.uploaded(ctx, q.Files, false)
+		draft, err = d.uploadedFolder(ctx, q.Files, false)
 	}
 
 	d.Running = d.WithFiles(draft, q.Unadmitted)
@@ -49,7 +51,7 @@ func checkQuery(q api.PlanQuery, environment string) error {
 }
 
 // planOptionsOf converts a plan query to the options of the planner.
-func wantedBy(q api.PlanQuery) release.Wanted {
+func planOptionsOf(q api.PlanQuery) release.Wanted {
 	return release.Wanted{
 		Back:       q.Back,
 		Release:    q.Release,
@@ -64,33 +66,33 @@ func wantedBy(q api.PlanQuery) release.Wanted {
 // planOptions extends planOptionsOf with what only a manager knows: whether the plan uses uploaded files that will not
 // be stored in the application's folder, and whether a client with a token has sent no files, so that the deployed
 // files are used.
-func (d managed) wanted(ctx context.Context, q api.PlanQuery) release.Wanted {
-	w := wantedBy(q)
+func (d managedApp) planOptions(ctx context.Context, q api.PlanQuery) release.Wanted {
+	w := planOptionsOf(q)
 	_, hasToken := api.GrantOf(ctx)
-	w.Foreign = q.Files != "" && !d.uploads.copy
+	w.Foreign = q.Files != "" && !d.uploads.sourceIsCopy
 	w.Deployed = q.Files == "" && hasToken
 	return w
 }
 
 // handlePlan answers api.GetPlan with the plan for the requested files.
-func (d managed) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
-	d, _, err := d.planning(ctx, q)
+func (d managedApp) handlePlan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
+	d, _, err := d.withQueryFiles(ctx, q)
 	if err != nil {
 		return api.Plan{}, err
 	}
 
-	c, err := d.Propose(ctx, d.wanted(ctx, q))
+	c, err := d.Propose(ctx, d.planOptions(ctx, q))
 	if err != nil {
 		return api.Plan{}, err
 	}
 
-	return checked(c), nil
+	return checkedSummary(c), nil
 }
 
 // handleApply answers api.PostApply: it makes the plan, checks the approval, starts the release and reports its
 // progress. Once the release has started, it continues even if the client disconnects, and so does a rollback.
-func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(api.ApplyPart) error) error {
-	d, draft, err := d.planning(ctx, q.PlanQuery)
+func (d managedApp) handleApply(ctx context.Context, q api.ApplyRequest, sendPart func(api.ApplyPart) error) error {
+	d, draft, err := d.withQueryFiles(ctx, q.PlanQuery)
 	if err != nil {
 		return err
 	}
@@ -104,7 +106,7 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 		return err
 	}
 
-	request := ctx
+	requestCtx := ctx
 	ctx = context.WithoutCancel(ctx)
 
 	send := func(part api.ApplyPart) { _ = sendPart(part) } // the client may have disconnected
@@ -112,14 +114,14 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 		defer func() { send(api.ApplyPart{Revision: d.Feed().Revision()}) }()
 	}
 
-	w := d.wanted(ctx, q.PlanQuery)
+	w := d.planOptions(ctx, q.PlanQuery)
 	w.OrBack = q.OrBack && !q.Back
-	release, err := d.startInTurn(request, w, q.Approval, send, func(c deployment.Plan) error {
-		p := checked(c)
+	release, err := d.startReleaseWhenFree(requestCtx, w, q.Approval, send, func(c deployment.Plan) error {
+		p := checkedSummary(c)
 		err := checkApproval(ctx, p, q.Approval)
 		if errors.Is(err, api.ErrOtherPlan) { // older clients need these values, so the status stays 200
 			send(api.ApplyPart{Plan: &p})
-			send(api.ApplyPart{Other: otherPlan(p, q.Approval)})
+			send(api.ApplyPart{Other: digestMismatchText(p, q.Approval)})
 		}
 
 		if err == nil && len(q.Trust) > 0 {
@@ -140,7 +142,7 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 			return err
 		}
 
-		return d.uploads.promote(draft)
+		return d.uploads.installAsSource(draft)
 	})
 	if err != nil {
 		return err
@@ -154,12 +156,12 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 		return nil
 	}
 
-	return d.report(ctx, release, q.Started || q.OrBack, send)
+	return d.reportRelease(ctx, release, q.Started || q.OrBack, send)
 }
 
 // copyVolumes makes the volume copies that a plan offers. It requires the admin role, because the files can name any
 // volume of the engine as the source of a copy.
-func (d managed) copyVolumes(ctx context.Context, c deployment.Plan) error {
+func (d managedApp) copyVolumes(ctx context.Context, c deployment.Plan) error {
 	if err := api.Require(ctx, api.Admin); err != nil {
 		return i18n.Errorf("copy volumes: %w", err)
 	}
@@ -169,7 +171,7 @@ func (d managed) copyVolumes(ctx context.Context, c deployment.Plan) error {
 
 // digestMismatchText returns the message for an approval that does not match the plan. The message names the wrong
 // digest and the current one.
-func otherPlan(p api.Plan, a api.Approval) i18n.Text {
+func digestMismatchText(p api.Plan, a api.Approval) i18n.Text {
 	wrong := a.Digest
 	if p.Is(wrong) == nil {
 		wrong = a.Shown
@@ -179,41 +181,41 @@ func otherPlan(p api.Plan, a api.Approval) i18n.Text {
 
 // handleRollout answers api.GetRollout with the progress of a release, by default the current release. The rollout does
 // not depend on the client that follows it.
-func (d managed) rollout(ctx context.Context, q api.RolloutQuery, sendPart func(api.ApplyPart) error) error {
+func (d managedApp) handleRollout(ctx context.Context, q api.RolloutQuery, sendPart func(api.ApplyPart) error) error {
 	send := func(part api.ApplyPart) { _ = sendPart(part) } // ctx is canceled when the client disconnects
-	return d.report(ctx, cmp.Or(q.Release, d.Status().Release.Number), q.Started, send)
+	return d.reportRelease(ctx, cmp.Or(q.Release, d.Status().Release.Number), q.Started, send)
 }
 
 // reportRelease sends the progress of a release's rollout, and then the progress of the rollback if there is one. A
 // release number of 0 means that no rollout was started.
-func (d managed) report(ctx context.Context, release int, started bool, send func(api.ApplyPart)) error {
-	failed := d.await(ctx, release, started, send)
-	stuck := errors.Is(failed, api.ErrStuck)
-	if !stuck && !errors.Is(failed, api.ErrReplaced) {
-		return failed
+func (d managedApp) reportRelease(ctx context.Context, release int, untilStarted bool, send func(api.ApplyPart)) error {
+	awaitErr := d.awaitRelease(ctx, release, untilStarted, send)
+	stuck := errors.Is(awaitErr, api.ErrStuck)
+	if !stuck && !errors.Is(awaitErr, api.ErrReplaced) {
+		return awaitErr
 	}
 
-	way, err := d.Releases().Rollback(ctx, release, stuck)
+	rollback, err := d.Releases().Rollback(ctx, release, stuck)
 	switch {
 	case err != nil:
 		return err
-	case way == nil && !stuck:
-		return failed
-	case way == nil:
+	case rollback == nil && !stuck:
+		return awaitErr
+	case rollback == nil:
 		send(api.ApplyPart{Stuck: true})
 		return nil
 	case !stuck: // the rollback started before this response saw the failure
-		send(api.ApplyPart{Kind: api.PartFailure, Text: way.Cause})
+		send(api.ApplyPart{Kind: api.PartFailure, Text: rollback.Cause})
 	}
 
-	send(api.ApplyPart{Stuck: true, Status: &way.Stuck})
+	send(api.ApplyPart{Stuck: true, Status: &rollback.Stuck})
 
-	if errors.Is(way.Err, api.ErrNoVersion) {
+	if errors.Is(rollback.Err, api.ErrNoVersion) {
 		return nil
 	}
 
-	if err = way.Err; err == nil {
-		err = d.followBack(ctx, way, send)
+	if err = rollback.Err; err == nil {
+		err = d.reportRollback(ctx, rollback, send)
 	}
 
 	if err != nil {
@@ -225,8 +227,10 @@ func (d managed) report(ctx context.Context, release int, started bool, send fun
 
 // awaitRelease sends the progress of a release's rollout until the rollout is complete. If untilStarted is set, it also
 // waits until all instances are started.
-func (d managed) await(ctx context.Context, release int, started bool, send func(api.ApplyPart)) (err error) {
-	send, stop := d.sendWaiting(ctx, send)
+func (d managedApp) awaitRelease(
+	ctx context.Context, release int, untilStarted bool, send func(api.ApplyPart),
+) (err error) {
+	send, stop := d.reportWaitingMachines(ctx, send)
 	defer stop()
 
 	if release != 0 {
@@ -235,7 +239,7 @@ func (d managed) await(ctx context.Context, release int, started bool, send func
 		}
 	}
 
-	if err != nil || !started {
+	if err != nil || !untilStarted {
 		return err
 	}
 
@@ -249,10 +253,10 @@ func (d managed) await(ctx context.Context, release int, started bool, send func
 
 // reportRollback sends the plan, the rehearsal and the progress of a rollback. The rollback needs no confirmation,
 // because the user has already asked for it.
-func (d managed) followBack(
-	ctx context.Context, way *release.Rollback[deployment.Plan], send func(api.ApplyPart),
+func (d managedApp) reportRollback(
+	ctx context.Context, back *release.Rollback[deployment.Plan], send func(api.ApplyPart),
 ) error {
-	if c := way.Plan; c != nil {
+	if c := back.Plan; c != nil {
 		p := c.Summary()
 		send(api.ApplyPart{Back: &p})
 		// The rollback continues even if its rehearsal fails.
@@ -260,7 +264,7 @@ func (d managed) followBack(
 			send(api.ApplyPart{Rehearsal: &r})
 		}
 	}
-	err := d.await(ctx, way.To, true, send)
+	err := d.awaitRelease(ctx, back.To, true, send)
 	if err != nil {
 		return err
 	}
@@ -297,7 +301,7 @@ func rehearse(ctx context.Context, c deployment.Plan, q api.RehearsalQuery) (api
 
 	begun := time.Now()
 	enough := func() bool { return ctx.Err() != nil || time.Since(begun) > rehearsalTimeout }
-	scene, err := sceneOf(c, func() bool { return ctx.Err() != nil || (q.Quick && enough()) })
+	scene, err := rehearsalScene(c, func() bool { return ctx.Err() != nil || (q.Quick && enough()) })
 	if err != nil {
 		return api.Rehearsal{}, err
 	}
@@ -320,7 +324,7 @@ func rehearse(ctx context.Context, c deployment.Plan, q api.RehearsalQuery) (api
 
 // rehearsalScene builds the simulator's input for a plan. The simulation stops early once abandon, which may be nil,
 // returns true. The scene is usable even if an error is returned.
-func sceneOf(c deployment.Plan, abandon func() bool) (rehearsal.Scene, error) {
+func rehearsalScene(c deployment.Plan, abandon func() bool) (rehearsal.Scene, error) {
 	settings, err := simulatorOptions(c.Dir)
 	settings.Abandon = abandon
 	t := c.Template()
@@ -330,13 +334,13 @@ func sceneOf(c deployment.Plan, abandon func() bool) (rehearsal.Scene, error) {
 
 // checkedSummary returns the description of a plan for clients. Before that, it lets the simulator check the plan's
 // invariants or, if the plan has a conflict, the proposed fixes.
-func checked(c deployment.Plan) api.Plan {
+func checkedSummary(c deployment.Plan) api.Plan {
 	p := c.Summary()
 	if p.Rollout != nil || (p.Conflict == nil && (len(c.Diff.Invariants) == 0 || p.Blocked() != nil)) {
 		return p
 	}
 
-	scene, _ := sceneOf(c, nil) // without a valid profile, the scene uses the default durations
+	scene, _ := rehearsalScene(c, nil) // without a valid profile, the scene uses the default durations
 	p.Conflict = rehearsal.Refusal(scene)
 	if p.Conflict != nil {
 		p.Blockers = []i18n.Text{p.Conflict.Headline}

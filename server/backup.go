@@ -24,7 +24,7 @@ func (send documentWriter) Write(p []byte) (int, error) { return len(p), send(p)
 
 // handleBackup answers api.GetBackup with a backup of the manager. It rejects a token that is limited to one
 // application.
-func (d managed) backup(ctx context.Context, _ api.None, send func(api.Bytes) error) error {
+func (d managedApp) handleBackup(ctx context.Context, _ api.None, send func(api.Bytes) error) error {
 	if grant, _ := api.GrantOf(ctx); grant.Application != "" {
 		return api.ErrForbidden.Errorf("a backup has all applications and tokens, and this token is for one application")
 	}
@@ -40,18 +40,18 @@ func (d managed) backup(ctx context.Context, _ api.None, send func(api.Bytes) er
 
 // handleRestore answers api.PostRestore: it recreates the deployment from a backup, starts its manager, and waits for
 // the agents.
-func (g *Gateway) restore(ctx context.Context, q api.RestoreRequest, send func(api.Report) error) error {
+func (g *Gateway) handleRestore(ctx context.Context, q api.RestoreRequest, send func(api.Report) error) error {
 	o := deployment.RestoreOptions{
 		WithoutMachines: q.WithoutMachines,
 		Target: func() (platform.Kind, map[string]string, error) {
-			e, p, err := g.environment()
+			e, p, err := g.readEnvironment()
 			return p.Kind, e.Target, err
 		},
 		Confirm: func(f deployment.Record) error {
 			if q.WithoutMachines {
 				return nil
 			}
-			return confirm(ctx, f, "end any other manager of the application")
+			return requireConfirmation(ctx, f, "end any other manager of the application")
 		},
 	}
 
@@ -76,11 +76,11 @@ func (g *Gateway) restore(ctx context.Context, q api.RestoreRequest, send func(a
 
 	began := time.Now().Truncate(time.Second)
 
-	if _, err := g.start(context.WithoutCancel(ctx), g.launchFor(f), progress); err != nil {
+	if _, err := g.ensureManager(context.WithoutCancel(ctx), g.existingLaunchConfig(f), progress); err != nil {
 		return i18n.Errorf("the backup is restored, but %v: %w", f.NotRunning(), err)
 	}
 
-	if err := g.applyListen(ctx, f, progress); err != nil {
+	if err := g.applyListenSettings(ctx, f, progress); err != nil {
 		progress(i18n.FromError(err))
 	}
 

@@ -40,7 +40,7 @@ func checkOperation(ctx context.Context, f deployment.Record, q api.OperationReq
 			set.Level, strings.Join(logLevels, ", "))
 	}
 
-	if op, err = authorize(ctx, q, op); err != nil {
+	if op, err = authorizeOperation(ctx, q, op); err != nil {
 		return nil, err
 	}
 
@@ -73,7 +73,7 @@ func confirmOperation(ctx context.Context, f deployment.Record, op manager.Op) e
 		return nil
 	}
 
-	return confirm(ctx, f, action)
+	return requireConfirmation(ctx, f, action)
 }
 
 // checkFault parses and returns the fault of a request. Every fault requires a confirmation, except healing and
@@ -89,7 +89,7 @@ func checkFault(ctx context.Context, f deployment.Record, q api.FaultRequest) (f
 		return what, nil
 	}
 
-	return what, confirm(ctx, f, i18n.Textf("inject the fault %s", q.Fault))
+	return what, requireConfirmation(ctx, f, i18n.Textf("inject the fault %s", q.Fault))
 }
 
 // checkDrift requires a confirmation if a drift is to be resolved by replacing the machine.
@@ -97,7 +97,7 @@ func checkDrift(ctx context.Context, f deployment.Record, q api.DriftRequest) er
 	if q.Choice != api.DriftReplace {
 		return nil
 	}
-	return confirm(ctx, f, i18n.Textf("replace the machine %s", q.Path))
+	return requireConfirmation(ctx, f, i18n.Textf("replace the machine %s", q.Path))
 }
 
 // checkRemoval requires a confirmation for the removal of the application. The error that asks for the confirmation
@@ -108,7 +108,7 @@ func checkRemoval(ctx context.Context, view deployment.View, volumes bool) error
 		action = "destroy the application and its volumes"
 	}
 
-	err := confirm(ctx, view.Current().Record, action)
+	err := requireConfirmation(ctx, view.Current().Record, action)
 	if question, ok := err.(*api.Error); ok && question.Is(api.ErrConfirm) {
 		steps, count := removalSteps(ctx, view)
 		return question.WithText("steps", steps).With("stepCount", strconv.Itoa(count))
@@ -156,7 +156,7 @@ func isProtected(ctx context.Context, f deployment.Record) bool {
 // requireConfirmation returns an error unless the caller may perform an action that stops or destroys something. The
 // caller must give the name of the environment if the environment is protected, or if the client can ask a user. action
 // completes the sentence "this will ...".
-func confirm(ctx context.Context, f deployment.Record, action i18n.Text) error {
+func requireConfirmation(ctx context.Context, f deployment.Record, action i18n.Text) error {
 	caller := api.CallerOf(ctx)
 	caller.Protected = isProtected(ctx, f)
 	return caller.Confirm(f.Environment, action)

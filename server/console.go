@@ -8,16 +8,16 @@ import (
 )
 
 // addConsoleRoutes adds the routes that only the web console uses.
-func (d managed) consoleRoutes(r router) {
+func (d managedApp) addConsoleRoutes(r router) {
 	views := console.Views{
 		Running: d.Running,
-		Plan:    d.plan,
-		Diff:    d.diff,
+		Plan:    d.handlePlan,
+		Diff:    d.handleDiff,
 		Rehearse: func(ctx context.Context, q api.RehearsalQuery) (api.Rehearsal, error) {
 			return rehearse(ctx, d.Proposed(), q)
 		},
 	}
 
-	stream(r, api.GetConsoleUpdates, views.Follow)
-	reply(r, api.GetConsolePage, views.Page)
+	addStream(r, api.GetConsoleUpdates, views.Follow)
+	addReply(r, api.GetConsolePage, views.Page)
 }

@@ -11,8 +11,10 @@ import (
 
 // compareFiles compares the two versions of an application's files that the query selects. Callers without the author
 // role, who may not send files, see which files changed but not their lines.
-func diff(ctx context.Context, view deployment.View, q api.DiffQuery, last deployment.Plan) (api.Diff, error) {
-	c, err := deployment.Compare(ctx, view, q, last)
+func compareFiles(
+	ctx context.Context, view deployment.View, q api.DiffQuery, lastPlan deployment.Plan,
+) (api.Diff, error) {
+	c, err := deployment.Compare(ctx, view, q, lastPlan)
 	if err != nil || c.From == 0 {
 		return c.Diff, err
 	}
@@ -27,20 +29,20 @@ func diff(ctx context.Context, view deployment.View, q api.DiffQuery, last deplo
 }
 
 // handleDiff answers api.GetDiff in the manager.
-func (d managed) diff(ctx context.Context, q api.DiffQuery) (api.Diff, error) {
-	return diff(ctx, d.Running, q, d.Proposed())
+func (d managedApp) handleDiff(ctx context.Context, q api.DiffQuery) (api.Diff, error) {
+	return compareFiles(ctx, d.Running, q, d.Proposed())
 }
 
 // handleDiff answers api.GetDiff. It forwards the request only if it is about a plan that the manager made.
-func (g *Gateway) diff(ctx context.Context, q api.DiffQuery) (api.Diff, error) {
-	f, err := g.find()
+func (g *Gateway) handleDiff(ctx context.Context, q api.DiffQuery) (api.Diff, error) {
+	f, err := g.findDeployment()
 	if err != nil {
 		return api.Diff{}, err
 	}
 
-	if last, there := g.kept(); there || q.Digest == "" {
-		return diff(ctx, f, q, last)
+	if last, there := g.localPlan(); there || q.Digest == "" {
+		return compareFiles(ctx, f, q, last)
 	}
 
-	return ask(ctx, f, api.GetDiff, q, nil)
+	return askManager(ctx, f, api.GetDiff, q, nil)
 }

@@ -104,7 +104,7 @@ func TestWrongRequestsToAGateway(t *testing.T) {
 	t.Parallel()
 
 	d := prepare(t, onThisHost).listen()
-	s := newScript(t, d.gateway().routes())
+	s := newScript(t, d.gateway().newRouter())
 	s.ok(applyAndWait)
 	for _, f := range wrongRequests {
 		f.check(s)
@@ -193,7 +193,7 @@ func TestSituationsThatFailARequest(t *testing.T) {
 			c.prepare(d)
 			g := d.gateway()
 			g.Manage = []string{os.Args[0], "-test.list=^$"} // a program that ends without a word
-			c.check(newScript(t, g.routes()), c.headers...)
+			c.check(newScript(t, g.newRouter()), c.headers...)
 		})
 	}
 }
@@ -223,7 +223,7 @@ func TestEveryCodeIsTested(t *testing.T) {
 	}
 
 	for code, err := range lateErrors {
-		tested[code] = errorOf(err).Code == code
+		tested[code] = toAPIError(err).Code == code
 	}
 
 	for _, kind := range api.ErrorKinds() {

@@ -17,15 +17,15 @@ import (
 
 // serveEvents answers api.GetEvents. It does not flush an event if the next event already exists, because one system
 // call per event and reader would slow the manager down.
-func (d managed) serveEvents(w http.ResponseWriter, req *http.Request) {
+func (d managedApp) serveEvents(w http.ResponseWriter, req *http.Request) {
 	out := &batchWriter{ResponseWriter: w}
 	r := router{}
-	stream(r, api.GetEvents, func(ctx context.Context, q api.EventQuery, send func(api.Update) error) error {
+	addStream(r, api.GetEvents, func(ctx context.Context, q api.EventQuery, send func(api.Update) error) error {
 		// This is the highest revision sent so far. A state may be older than the events that were sent before it.
 		var last uint64
-		return d.events(ctx, q, func(u api.Update) error {
+		return d.sendEvents(ctx, q, func(u api.Update) error {
 			last = max(last, u.Rev)
-			out.more = q.Each && last < d.Feed().Revision() // a merged event would come later
+			out.hasMore = q.Each && last < d.Feed().Revision() // a merged event would come later
 			return send(u)
 		})
 	})
@@ -37,7 +37,7 @@ func (d managed) serveEvents(w http.ResponseWriter, req *http.Request) {
 // http.NewResponseController.
 type batchWriter struct {
 	http.ResponseWriter
-	more bool
+	hasMore bool
 }
 
 // Unwrap returns the underlying writer.
@@ -45,7 +45,7 @@ func (w *batchWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 // FlushError flushes the response, unless more values are about to follow.
 func (w *batchWriter) FlushError() error {
-	if w.more {
+	if w.hasMore {
 		return nil
 	}
 	return http.NewResponseController(w.ResponseWriter).Flush()
@@ -53,17 +53,17 @@ func (w *batchWriter) FlushError() error {
 
 // sendEvents streams the events of the application. If the query asks for the state, it also sends the state and its
 // changes, with hidden values redacted for callers who may not see them.
-func (d managed) events(ctx context.Context, q api.EventQuery, send func(api.Update) error) error {
+func (d managedApp) sendEvents(ctx context.Context, q api.EventQuery, send func(api.Update) error) error {
 	if err := q.Check(); err != nil {
 		return err
 	}
 
 	if !q.State {
-		return d.follow(ctx, q, func(e feed.Event) error { return send(api.Update{Event: e}) })
+		return d.followEvents(ctx, q, func(e feed.Event) error { return send(api.Update{Event: e}) })
 	}
 
 	if !release.MaySeeValues(ctx) {
-		send = redacting(send)
+		send = withRedaction(send)
 	}
 
 	app, revision, records, err := d.Manager().SnapshotWithHistory(d.Name, q.History)
@@ -71,8 +71,8 @@ func (d managed) events(ctx context.Context, q api.EventQuery, send func(api.Upd
 		First:      api.View{App: app, Faults: d.Faults(), Revision: revision},
 		HistoryErr: err,
 		Tracker:    d.tracker,
-		Views:      d.views,
-		Events:     d.followOrSkip,
+		Views:      d.followViews,
+		Events:     d.followEventsOrSkip,
 		Output:     d.ReadLog,
 		Facts:      d.MachineFacts,
 		AgentLog:   d.FollowAgentLog,
@@ -86,7 +86,7 @@ func (d managed) events(ctx context.Context, q api.EventQuery, send func(api.Upd
 }
 
 // withRedaction wraps send so that state changes omit the same values that plans hide.
-func redacting(send func(api.Update) error) func(api.Update) error {
+func withRedaction(send func(api.Update) error) func(api.Update) error {
 	redactor := release.NewRedactor(nil, nil)
 
 	return func(u api.Update) error {
@@ -100,7 +100,7 @@ func redacting(send func(api.Update) error) func(api.Update) error {
 
 // followEvents calls take for each event of the deployment, until ctx is canceled or an error occurs. Events of other
 // applications are reduced to their revision and time.
-func (d managed) follow(ctx context.Context, q api.EventQuery, take func(feed.Event) error) error {
+func (d managedApp) followEvents(ctx context.Context, q api.EventQuery, take func(feed.Event) error) error {
 	merge := feed.Burst
 	if q.Each {
 		merge = 0
@@ -116,9 +116,9 @@ func (d managed) follow(ctx context.Context, q api.EventQuery, take func(feed.Ev
 
 // followEventsOrSkip is like followEvents, but skips to the current revision if the client was too slow. Nothing is
 // lost, because the next state includes all changes.
-func (d managed) followOrSkip(ctx context.Context, q api.EventQuery, take func(feed.Event) error) error {
+func (d managedApp) followEventsOrSkip(ctx context.Context, q api.EventQuery, take func(feed.Event) error) error {
 	for {
-		if err := d.follow(ctx, q, take); !errors.Is(err, feed.ErrMissed) {
+		if err := d.followEvents(ctx, q, take); !errors.Is(err, feed.ErrMissed) {
 			return err
 		}
 
@@ -133,12 +133,12 @@ const (
 	// mergeInterval is the minimum time between two views, so that bursts of changes are merged.
 	mergeInterval = 50 * time.Millisecond
 	// faultPollInterval is how often faults are compared. Faults change without a new version of the application.
-	faultsEvery = 300 * time.Millisecond
+	faultPollInterval = 300 * time.Millisecond
 )
 
 // followViews calls take with a new view of the application whenever the view may have changed. It returns when ctx is
 // canceled, the application is removed or the manager stops.
-func (d managed) views(ctx context.Context, take func(api.View) error) error {
+func (d managedApp) followViews(ctx context.Context, take func(api.View) error) error {
 	for {
 		app, revision := d.Manager().Snapshot(d.Name)
 		if err := take(api.View{App: app, Faults: d.Faults(), Revision: revision}); err != nil {
@@ -153,7 +153,7 @@ func (d managed) views(ctx context.Context, take func(api.View) error) error {
 			return nil
 		}
 
-		within, cancel := context.WithTimeout(ctx, faultsEvery)
+		within, cancel := context.WithTimeout(ctx, faultPollInterval)
 		err := d.Manager().Wait(within, d.Name, func(a api.App) bool {
 			return a.Version != app.Version || a.Name != app.Name || d.Feed().Revision() != revision
 		})
@@ -165,7 +165,7 @@ func (d managed) views(ctx context.Context, take func(api.View) error) error {
 }
 
 // sendStoredState answers api.GetEvents when no manager is running. It sends the stored state once.
-func storedState(f deployment.Handle, q api.EventQuery, send func(api.Update) error) error {
+func sendStoredState(f deployment.Handle, q api.EventQuery, send func(api.Update) error) error {
 	if err := q.Check(); err != nil || !q.State {
 		return cmp.Or(err, f.NotRunning())
 	}

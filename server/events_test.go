@@ -122,7 +122,7 @@ func withClient(t *testing.T, sample string, test func(*testing.T, *fixture.Depl
 		near, far := net.Pipe()
 		defer near.Close()
 
-		go serveOne(far, Handler(d.Running, "test"))
+		go serveHTTP2(far, Handler(d.Running, "test"))
 		test(t, d, &client.Client{Transport: client.Over(near)})
 	})
 }
@@ -289,7 +289,7 @@ func TestSlowReaderKeepsTheState(t *testing.T) { withClient(t, "hello", testSlow
 func testSlowReaderKeepsTheState(t *testing.T, d *fixture.Deployment, _ *client.Client) {
 	var v api.View
 	ctx := deploymenttest.Context(t)
-	err := managed{Running: d.Running}.events(ctx, api.EventQuery{State: true}, func(u api.Update) error {
+	err := managedApp{Running: d.Running}.sendEvents(ctx, api.EventQuery{State: true}, func(u api.Update) error {
 		if v.Revision == 0 {
 			for range feed.Ring + 1 {
 				d.Feed().Publish(feed.Event{What: feed.Said})

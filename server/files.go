@@ -25,36 +25,36 @@ import (
 )
 
 // uploadRetention is how long uploaded files are kept after their last use.
-const uploadLife = time.Hour
+const uploadRetention = time.Hour
 
 // uploadStore keeps the files that clients have uploaded for one application. Each complete list of files is stored as
 // a folder, and each content that is not yet in such a folder is stored as a file. Both are named after their digest.
-type uploads struct {
+type uploadStore struct {
 	dir    string
 	source string // the application's folder
 	// sourceIsCopy is set if source is a copy, which is replaced by the files that are applied. A user's own folder is
 	// never changed.
-	copy bool
+	sourceIsCopy bool
 }
 
 // uploadStoreFor returns the upload store of the application in the folder source. If that folder is below
 // Program.Copies, the store is next to it. Otherwise the store is in the deployment's folder.
-func (p Program) uploadsOf(source string, find func() (deployment.Handle, error)) (uploads, error) {
+func (p Program) uploadStoreFor(source string, find func() (deployment.Handle, error)) (uploadStore, error) {
 	resolved, _ := filepath.EvalSymlinks(p.Copies) // records store folders with symbolic links resolved
 	below := func(dir string) bool { return dir != "" && strings.HasPrefix(source, dir+string(filepath.Separator)) }
 	if below(p.Copies) || below(resolved) {
-		return uploads{source + "%draft", source, true}, nil // no escaped folder name has this suffix
+		return uploadStore{source + "%draft", source, true}, nil // no escaped folder name has this suffix
 	}
 
 	f, err := find()
-	return uploads{dir: filepath.Join(f.Dir, "uploads"), source: f.Source, copy: f.Uploaded()}, err
+	return uploadStore{dir: filepath.Join(f.Dir, "uploads"), source: f.Source, sourceIsCopy: f.Uploaded()}, err
 }
 
 var isDigest = regexp.MustCompile(`^[0-9a-f]{64}$`).MatchString
 
 // folderFor returns the folder of the uploaded files with the given digest, and marks the folder as recently used. It
 // returns "" for an empty digest.
-func (u uploads) folder(digest string) (string, error) {
+func (u uploadStore) folderFor(digest string) (string, error) {
 	if digest == "" {
 		return "", nil
 	}
@@ -70,18 +70,18 @@ func (u uploads) folder(digest string) (string, error) {
 
 // addFileList creates the folder for a list of files and returns its digest. If some contents have not been uploaded
 // yet, it returns their digests instead.
-func (u uploads) add(list api.FileList) (api.Upload, error) {
+func (u uploadStore) addFileList(list api.FileList) (api.Upload, error) {
 	if len(list.Files) > template.MaxPushedEntries {
 		return api.Upload{}, api.ErrBadRequest.Errorf("take the files: there are more than %d",
 			template.MaxPushedEntries)
 	}
 
 	upload := api.Upload{Digest: digestOf(list)}
-	if _, absent := u.folder(upload.Digest); absent == nil {
+	if _, findErr := u.folderFor(upload.Digest); findErr == nil {
 		return upload, nil
 	}
 
-	known := u.contents()
+	known := u.knownContents()
 	for _, f := range list.Files {
 		if !fs.ValidPath(f.Path) || !filepath.IsLocal(f.Path) || (f.SHA256 != "" && !isDigest(f.SHA256)) {
 			return api.Upload{}, api.ErrBadRequest.Errorf("take the file %q: its path or its digest is wrong", f.Path)
@@ -97,11 +97,11 @@ func (u uploads) add(list api.FileList) (api.Upload, error) {
 		return api.Upload{Missing: slices.Compact(upload.Missing)}, nil
 	}
 
-	defer u.sweep()
+	defer u.removeExpired()
 
 	dir := filepath.Join(u.dir, "files-"+upload.Digest)
-	if err := u.write(dir, func(to string) error { return copyFiles(to, list, known) }); err != nil {
-		if _, absent := u.folder(upload.Digest); absent != nil { // otherwise another client was faster
+	if err := u.writeFolder(dir, func(to string) error { return copyFiles(to, list, known) }); err != nil {
+		if _, findErr := u.folderFor(upload.Digest); findErr != nil { // otherwise another client was faster
 			return api.Upload{}, i18n.Errorf("take the files: %w", err)
 		}
 	}
@@ -111,7 +111,7 @@ func (u uploads) add(list api.FileList) (api.Upload, error) {
 
 // deriveFolder stores the files that fill writes as a new upload, and returns its folder. Equal files always get the
 // same folder, because a plan depends on the folder's path.
-func (u uploads) derive(fill func(dir string) error) (string, error) {
+func (u uploadStore) deriveFolder(fill func(dir string) error) (string, error) {
 	temporary, err := os.MkdirTemp(u.dir, "new-")
 	if err != nil {
 		return "", err
@@ -129,7 +129,7 @@ func (u uploads) derive(fill func(dir string) error) (string, error) {
 
 	digest := digestOf(list)
 	_ = os.Rename(temporary, filepath.Join(u.dir, "files-"+digest)) // the folder may already exist
-	return u.folder(digest)
+	return u.folderFor(digest)
 }
 
 // digestOf returns the SHA-256 digest that identifies a list of files.
@@ -139,7 +139,7 @@ func digestOf(list api.FileList) string {
 }
 
 // knownContents maps the digest of each content that this host already has to a file with that content.
-func (u uploads) contents() map[string]string {
+func (u uploadStore) knownContents() map[string]string {
 	known := map[string]string{}
 	own, _ := api.ListFiles(os.DirFS(u.source)) // the client sends whatever cannot be read here
 	for _, f := range own.Files {
@@ -155,12 +155,12 @@ func (u uploads) contents() map[string]string {
 }
 
 // writeFolder creates dir atomically, so that a crash leaves either the complete folder or none.
-func (u uploads) write(dir string, fill func(dir string) error) error {
-	return u.stage(fill, func(temporary string) error { return os.Rename(temporary, dir) })
+func (u uploadStore) writeFolder(dir string, fill func(dir string) error) error {
+	return u.stageFolder(fill, func(temporary string) error { return os.Rename(temporary, dir) })
 }
 
 // stageFolder creates a temporary folder, calls fill to write its files, and then calls install to move it into place.
-func (u uploads) stage(fill, install func(temporary string) error) error {
+func (u uploadStore) stageFolder(fill, install func(temporary string) error) error {
 	if err := os.MkdirAll(u.dir, 0o700); err != nil {
 		return err
 	}
@@ -236,18 +236,18 @@ func copyContent(name string, mode fs.FileMode, original string, limit int64) (d
 }
 
 // removeExpired removes the uploads that have not been used for uploadRetention.
-func (u uploads) sweep() {
+func (u uploadStore) removeExpired() {
 	// Errors are ignored here and below, because the next upload tries again.
 	entries, _ := os.ReadDir(u.dir)
 	for _, e := range entries {
-		if info, err := e.Info(); err == nil && time.Since(info.ModTime()) > uploadLife {
+		if info, err := e.Info(); err == nil && time.Since(info.ModTime()) > uploadRetention {
 			_ = os.RemoveAll(filepath.Join(u.dir, e.Name()))
 		}
 	}
 }
 
 // receiveArchive stores each file of a tar archive under its digest.
-func (u uploads) receive(body io.Reader) error {
+func (u uploadStore) receiveArchive(body io.Reader) error {
 	if err := os.MkdirAll(u.dir, 0o700); err != nil {
 		return err
 	}
@@ -259,7 +259,7 @@ func (u uploads) receive(body io.Reader) error {
 			err = i18n.Errorf("they have more than %d MiB", template.MaxPushed>>20)
 		}
 		if err == nil {
-			err = u.keep(archive)
+			err = u.storeContent(archive)
 		}
 
 		if _, ofDisk := errors.AsType[*fs.PathError](err); ofDisk {
@@ -275,7 +275,7 @@ func (u uploads) receive(body io.Reader) error {
 }
 
 // storeContent stores one content under its digest.
-func (u uploads) keep(content io.Reader) error {
+func (u uploadStore) storeContent(content io.Reader) error {
 	file, err := atomicfile.Create(u.dir, 0o600)
 	if err != nil {
 		return err
@@ -292,13 +292,13 @@ func (u uploads) keep(content io.Reader) error {
 
 // installAsSource replaces the application's folder with the given folder of uploaded files, and keeps the output of
 // the application's commands. It does nothing if the application's folder is not a copy, or if files is "".
-func (u uploads) promote(files string) error {
-	if !u.copy || files == "" {
+func (u uploadStore) installAsSource(files string) error {
+	if !u.sourceIsCopy || files == "" {
 		return nil
 	}
 
 	copyApplied := func(dir string) error { return os.CopyFS(dir, os.DirFS(files)) }
-	if err := u.stage(copyApplied, u.replaceSource); err != nil {
+	if err := u.stageFolder(copyApplied, u.replaceSource); err != nil {
 		return i18n.Errorf("replace the files of the application: %w", err)
 	}
 
@@ -307,7 +307,7 @@ func (u uploads) promote(files string) error {
 
 // replaceSource replaces the source folder with the folder next, and carries over the output of commands. After an
 // error, the source folder is unchanged.
-func (u uploads) replaceSource(next string) error {
+func (u uploadStore) replaceSource(next string) error {
 	output := filepath.Join(u.source, template.Output)
 	movedOutput := filepath.Join(next, template.Output)
 	hasMoved := os.Rename(output, movedOutput) == nil // there may be no output
@@ -321,24 +321,24 @@ func (u uploads) replaceSource(next string) error {
 }
 
 // addUploadRoutes adds the routes through which clients upload files. onUpload is called for each complete upload.
-func uploadRoutes(r router, find func() (uploads, error), added func(u uploads, digest string) error) {
-	reply(r, api.PostFiles, func(_ context.Context, list api.FileList) (upload api.Upload, err error) {
+func addUploadRoutes(r router, find func() (uploadStore, error), onUpload func(u uploadStore, digest string) error) {
+	addReply(r, api.PostFiles, func(_ context.Context, list api.FileList) (upload api.Upload, err error) {
 		u, err := find()
 		if err == nil {
-			upload, err = u.add(list)
+			upload, err = u.addFileList(list)
 		}
 		if err == nil && upload.Digest != "" {
-			err = added(u, upload.Digest)
+			err = onUpload(u, upload.Digest)
 		}
 
 		return upload, err
 	})
 
-	accept(r, api.PostContents, func(_ context.Context, q api.Contents) error {
+	addAction(r, api.PostContents, func(_ context.Context, q api.Contents) error {
 		u, err := find()
 		if err != nil {
 			return err
 		}
-		return u.receive(q.Content)
+		return u.receiveArchive(q.Content)
 	})
 }

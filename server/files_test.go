@@ -131,9 +131,9 @@ func TestWrongFilesAreRefused(t *testing.T) {
 		t.Error("the application has files")
 	}
 
-	u, _ := g.uploads()
+	u, _ := g.findUploadStore()
 	for _, digest := range []string{"..", strings.Repeat("0", 64)} {
-		if _, err := u.folder(digest); !errors.Is(err, api.ErrNoFiles) {
+		if _, err := u.folderFor(digest); !errors.Is(err, api.ErrNoFiles) {
 			t.Errorf("the files %s: %v", digest, err)
 		}
 	}
@@ -142,10 +142,10 @@ func TestWrongFilesAreRefused(t *testing.T) {
 func TestUploadsAreSweptAndLeaveTheFolderOfAUser(t *testing.T) {
 	t.Parallel()
 
-	u := uploads{dir: t.TempDir(), source: t.TempDir()}
+	u := uploadStore{dir: t.TempDir(), source: t.TempDir()}
 	add := func(name string) (digest, dir string) {
-		upload, err := u.add(api.FileList{Files: []api.File{{Path: name}}})
-		dir, _ = u.folder(upload.Digest)
+		upload, err := u.addFileList(api.FileList{Files: []api.File{{Path: name}}})
+		dir, _ = u.folderFor(upload.Digest)
 		if err != nil || dir == "" {
 			t.Fatal(upload, err)
 		}
@@ -154,17 +154,17 @@ func TestUploadsAreSweptAndLeaveTheFolderOfAUser(t *testing.T) {
 	}
 
 	first, dir := add("first")
-	if err := u.promote(dir); err != nil || listed(t, os.DirFS(u.source)).Files != nil {
+	if err := u.installAsSource(dir); err != nil || listed(t, os.DirFS(u.source)).Files != nil {
 		t.Errorf("the folder of the user was changed: %v", err)
 	}
 
-	unused := time.Now().Add(-2 * uploadLife)
+	unused := time.Now().Add(-2 * uploadRetention)
 	if err := os.Chtimes(dir, unused, unused); err != nil {
 		t.Fatal(err)
 	}
 
 	add("second")
-	if _, err := u.folder(first); !errors.Is(err, api.ErrNoFiles) {
+	if _, err := u.folderFor(first); !errors.Is(err, api.ErrNoFiles) {
 		t.Errorf("files that were not used stay: %v", err)
 	}
 }

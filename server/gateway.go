@@ -27,11 +27,11 @@ type Gateway struct {
 	// Waiting is a process that was started in advance, and becomes the first manager that is needed. It may be nil.
 	Waiting *Process
 
-	mu            sync.Mutex
-	previews      deployment.Plan // the last plan that was made without the manager
-	digest, draft string          // see lastUpload
-	attached      []func() error  // stop the managers that run in this process
-	release       func()          // see holdManager
+	mu                      sync.Mutex
+	lastLocalPlan           deployment.Plan // the last plan that was made without the manager
+	uploadDigest, uploadDir string          // see lastUpload
+	stopManagers            []func() error  // stop the managers that run in this process
+	releaseHold             func()          // see holdManager
 }
 
 // Connect serves the gateway in this process, and returns a client for it. disconnect cancels the client's requests and
@@ -49,14 +49,14 @@ func (g *Gateway) Connect() (c *client.Client, disconnect func() error) {
 // Serve answers the requests on a connection until the connection is closed; see client.Over. It then stops the
 // managers that run in this process, and returns their errors.
 func (g *Gateway) Serve(conn net.Conn) (err error) {
-	serveOne(conn, g.routes())
+	serveHTTP2(conn, g.newRouter())
 	g.replaceHold(nil)
 
 	if g.Waiting != nil {
 		g.Waiting.Release()
 	}
 
-	for _, leave := range g.attached {
+	for _, leave := range g.stopManagers {
 		err = errors.Join(err, leave())
 	}
 
@@ -64,7 +64,7 @@ func (g *Gateway) Serve(conn net.Conn) (err error) {
 }
 
 // findDeployment returns the deployment that g.Reference identifies.
-func (g *Gateway) find() (deployment.Handle, error) {
+func (g *Gateway) findDeployment() (deployment.Handle, error) {
 	if g.Folder {
 		return g.Options.Host().FindFolder(deployment.SplitReference(g.Reference))
 	}
@@ -73,32 +73,32 @@ func (g *Gateway) find() (deployment.Handle, error) {
 
 // clientFiles returns the folder with the client's version of the application's files, and the name of the environment.
 // The folder is the last upload if there is one.
-func (g *Gateway) files() (dir, environment string) {
+func (g *Gateway) clientFiles() (dir, environment string) {
 	dir, environment = deployment.SplitReference(g.Reference)
-	_, draft := g.uploaded()
+	_, draft := g.lastUpload()
 	return cmp.Or(draft, dir), environment
 }
 
 // lastUpload returns the digest and the folder of the files that the client uploaded last. Both are "" if there is no
 // upload.
-func (g *Gateway) uploaded() (digest, dir string) {
+func (g *Gateway) lastUpload() (digest, dir string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.digest, g.draft
+	return g.uploadDigest, g.uploadDir
 }
 
 // findUploadStore returns the upload store of the gateway's application.
-func (g *Gateway) uploads() (uploads, error) {
+func (g *Gateway) findUploadStore() (uploadStore, error) {
 	source, _ := deployment.SplitReference(g.Reference)
-	return g.uploadsOf(source, g.find)
+	return g.uploadStoreFor(source, g.findDeployment)
 }
 
 // recordUpload remembers a complete upload as the client's files. If nothing is deployed yet, the upload is installed
 // as the application's folder instead, because nothing depends on the previous files.
-func (g *Gateway) added(u uploads, digest string) error {
-	dir, err := u.folder(digest)
-	if _, absent := g.find(); err == nil && errors.Is(absent, api.ErrNoDeployment) {
-		err = u.promote(dir)
+func (g *Gateway) recordUpload(u uploadStore, digest string) error {
+	dir, err := u.folderFor(digest)
+	if _, findErr := g.findDeployment(); err == nil && errors.Is(findErr, api.ErrNoDeployment) {
+		err = u.installAsSource(dir)
 		digest = ""
 		dir = ""
 	}
@@ -106,67 +106,67 @@ func (g *Gateway) added(u uploads, digest string) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	g.digest = digest
-	g.draft = dir
+	g.uploadDigest = digest
+	g.uploadDir = dir
 	return err
 }
 
 // newRouter returns a router with all routes of a gateway.
-func (g *Gateway) routes() router {
+func (g *Gateway) newRouter() router {
 	r := router{}
-	recordRoutes(r, func() (deployment.View, error) { return g.find() })
-	g.hostRoutes(r)
-	g.siteRoutes(r)
-	g.backupRoutes(r)
-	reply(r, api.GetStatus, g.status)
-	forward(r, g, api.GetHistory, func(f deployment.Handle, q api.HistoryQuery, send func(api.Record) error) error {
+	addRecordRoutes(r, func() (deployment.View, error) { return g.findDeployment() })
+	g.addHostRoutes(r)
+	g.addSiteRoutes(r)
+	g.addBackupRoutes(r)
+	addReply(r, api.GetStatus, g.handleStatus)
+	addForward(r, g, api.GetHistory, func(f deployment.Handle, q api.HistoryQuery, send func(api.Record) error) error {
 		return sendHistory(q, f.StoredHistory, send)
 	})
-	reply(r, api.GetWhy, with(g.find, explainInstance))
-	stream(r, api.GetLogs, g.logs)
-	reply(r, api.GetOutput, with(g.find, func(
+	addReply(r, api.GetWhy, withFound(g.findDeployment, explainInstance))
+	addStream(r, api.GetLogs, g.handleLogs)
+	addReply(r, api.GetOutput, withFound(g.findDeployment, func(
 		_ context.Context, f deployment.Handle, q api.OutputQuery,
 	) ([]string, error) {
 		return append([]string{}, f.LastOutput(q.Path, q.Op)...), nil
 	}))
-	forward(r, g, api.GetEvents, storedState)
-	forward(r, g, api.GetExternals, nil)
-	forward(r, g, api.GetUsage, nil)
-	forward(r, g, api.GetStarted, nil)
-	forward(r, g, api.GetAttend, nil)
-	forward(r, g, api.GetBackup, nil)
-	reply(r, api.GetResult, with(g.find, result))
+	addForward(r, g, api.GetEvents, sendStoredState)
+	addForward(r, g, api.GetExternals, nil)
+	addForward(r, g, api.GetUsage, nil)
+	addForward(r, g, api.GetStarted, nil)
+	addForward(r, g, api.GetAttend, nil)
+	addForward(r, g, api.GetBackup, nil)
+	addReply(r, api.GetResult, withFound(g.findDeployment, askCommandResult))
 
-	uploadRoutes(r, g.uploads, g.added)
-	reply(r, api.GetPlan, g.plan)
-	reply(r, api.GetRehearsal, g.rehearsal)
-	reply(r, api.GetDiff, g.diff)
-	stream(r, api.PostApply, g.apply)
-	forward(r, g, api.GetGate, nil)
-	forward(r, g, api.GetRollout, nil)
+	addUploadRoutes(r, g.findUploadStore, g.recordUpload)
+	addReply(r, api.GetPlan, g.handlePlan)
+	addReply(r, api.GetRehearsal, g.handleRehearsal)
+	addReply(r, api.GetDiff, g.handleDiff)
+	addStream(r, api.PostApply, g.handleApply)
+	addForward(r, g, api.GetGate, nil)
+	addForward(r, g, api.GetRollout, nil)
 
-	reply(r, api.PostLetters, with(g.find, letters))
-	accept(r, api.PostOperation, g.operate)
-	accept(r, api.PostFault, g.inject)
-	accept(r, api.PostDrift, g.resolveDrift)
-	reply(r, api.PostLostHost, g.giveUp)
+	addReply(r, api.PostLetters, withFound(g.findDeployment, askDeadLetters))
+	addAction(r, api.PostOperation, g.handleOperation)
+	addAction(r, api.PostFault, g.handleFault)
+	addAction(r, api.PostDrift, g.handleDrift)
+	addReply(r, api.PostLostHost, g.handleLostHost)
 
-	stream(r, api.PostManager, g.manage)
-	stream(r, api.PostRemoval, g.remove)
-	accept(r, api.GetPing, func(ctx context.Context, _ api.None) error {
-		f, err := g.find()
+	addStream(r, api.PostManager, g.handleManager)
+	addStream(r, api.PostRemoval, g.handleRemoval)
+	addAction(r, api.GetPing, func(ctx context.Context, _ api.None) error {
+		f, err := g.findDeployment()
 		if err != nil {
 			return err
 		}
 		return f.Ping(ctx)
 	})
-	reply(r, api.GetExit, func(ctx context.Context, _ api.None) (removed bool, err error) {
-		f, err := g.find()
+	addReply(r, api.GetExit, func(ctx context.Context, _ api.None) (removed bool, err error) {
+		f, err := g.findDeployment()
 		if err == nil {
 			return f.WaitExit(ctx)
 		}
 		if errors.Is(err, api.ErrNoDeployment) {
-			return len(g.lost(ctx).Of(g.Reference)) == 0, nil
+			return len(g.findLostApps(ctx).Of(g.Reference)) == 0, nil
 		}
 		return false, err
 	})
@@ -175,18 +175,18 @@ func (g *Gateway) routes() router {
 
 // addForward adds a route that is forwarded to the manager. If no manager is running, fromStore answers instead, while
 // the deployment is locked. If fromStore is nil, the request then fails with an error that says how to start a manager.
-func forward[Q, V any](
-	r router, g *Gateway, route api.Route[Q, V], stored func(deployment.Handle, Q, func(V) error) error,
+func addForward[Q, V any](
+	r router, g *Gateway, route api.Route[Q, V], fromStore func(deployment.Handle, Q, func(V) error) error,
 ) {
-	stream(r, route, func(ctx context.Context, q Q, send func(V) error) error {
-		f, err := g.find()
+	addStream(r, route, func(ctx context.Context, q Q, send func(V) error) error {
+		f, err := g.findDeployment()
 		if err != nil {
 			return err
 		}
 
 		var read func() error
-		if stored != nil {
-			read = func() error { return stored(f, q, send) }
+		if fromStore != nil {
+			read = func() error { return fromStore(f, q, send) }
 		}
 
 		return f.AskOrRead(ctx, func(c *client.Client) error { return client.Stream(ctx, c, route, q, send) }, read)
@@ -195,14 +195,14 @@ func forward[Q, V any](
 
 // askManager sends a request to the manager and returns the single value of the response. If no manager is running, it
 // returns the result of fromStore; see addForward.
-func ask[Q, V any](
-	ctx context.Context, f deployment.Handle, route api.Route[Q, V], q Q, stored func() (V, error),
+func askManager[Q, V any](
+	ctx context.Context, f deployment.Handle, route api.Route[Q, V], q Q, fromStore func() (V, error),
 ) (V, error) {
 	var value V
 	var read func() error
-	if stored != nil {
+	if fromStore != nil {
 		read = func() (err error) {
-			value, err = stored()
+			value, err = fromStore()
 			return err
 		}
 	}
@@ -217,13 +217,13 @@ func ask[Q, V any](
 
 // readStatus returns the status from the manager, or from the stored files if no manager is running. It adds the
 // published ports, which the manager does not know.
-func status(ctx context.Context, f deployment.Handle, q api.None) (api.Status, error) {
-	st, err := ask(ctx, f, api.GetStatus, q, f.StoredStatus)
+func readStatus(ctx context.Context, f deployment.Handle, q api.None) (api.Status, error) {
+	st, err := askManager(ctx, f, api.GetStatus, q, f.StoredStatus)
 	if err != nil {
 		return st, err
 	}
 
-	if st.Running && st.API < revisionsVersion {
+	if st.Running && st.API < secretRevisionsVersion {
 		f.MarkForOldManager(ctx, st.Instances)
 	}
 
@@ -246,7 +246,7 @@ func withPorts(st api.Status, ports map[string]string) api.Status {
 // explainInstance answers api.GetWhy: it explains why an instance is in its state. It uses the stored files if no
 // manager is running.
 func explainInstance(ctx context.Context, f deployment.Handle, q api.PathQuery) (api.Explanation, error) {
-	e, err := ask(ctx, f, api.GetWhy, q, func() (api.Explanation, error) { return f.ExplainStored(q.Path) })
+	e, err := askManager(ctx, f, api.GetWhy, q, func() (api.Explanation, error) { return f.ExplainStored(q.Path) })
 	if err == nil && e.Component == "" { // this is how version 1 of the API reports an unknown instance
 		err = f.NoInstance(q.Path)
 	}
@@ -255,8 +255,8 @@ func explainInstance(ctx context.Context, f deployment.Handle, q api.PathQuery) 
 
 // askCommandResult answers api.GetResult by asking the manager. If the manager is too old to support q.Now, the open
 // requests are computed from its history.
-func result(ctx context.Context, f deployment.Handle, q api.ResultQuery) ([]string, error) {
-	open, err := ask(ctx, f, api.GetResult, q, nil)
+func askCommandResult(ctx context.Context, f deployment.Handle, q api.ResultQuery) ([]string, error) {
+	open, err := askManager(ctx, f, api.GetResult, q, nil)
 	if !q.Now || !errors.Is(err, api.ErrOldManager) {
 		return open, err
 	}
@@ -272,13 +272,13 @@ func result(ctx context.Context, f deployment.Handle, q api.ResultQuery) ([]stri
 
 // askDeadLetters answers api.PostLetters by asking the manager. If no manager is running, it connects directly to the
 // broker, provided that roboconf did not start that broker.
-func letters(ctx context.Context, f deployment.Handle, q api.LetterRequest) (api.Letters, error) {
-	return ask(ctx, f, api.PostLetters, q, func() (api.Letters, error) { return f.DeadLetters(ctx, q) })
+func askDeadLetters(ctx context.Context, f deployment.Handle, q api.LetterRequest) (api.Letters, error) {
+	return askManager(ctx, f, api.PostLetters, q, func() (api.Letters, error) { return f.DeadLetters(ctx, q) })
 }
 
 // handleOperation answers api.PostOperation: it checks the operation and forwards it to the manager.
-func (g *Gateway) operate(ctx context.Context, q api.OperationRequest) error {
-	f, err := g.find()
+func (g *Gateway) handleOperation(ctx context.Context, q api.OperationRequest) error {
+	f, err := g.findDeployment()
 	if err != nil {
 		return err
 	}
@@ -288,7 +288,7 @@ func (g *Gateway) operate(ctx context.Context, q api.OperationRequest) error {
 		return err
 	}
 
-	if _, err = ask(ctx, f, api.PostOperation, q, nil); errors.Is(err, api.ErrNoManager) {
+	if _, err = askManager(ctx, f, api.PostOperation, q, nil); errors.Is(err, api.ErrNoManager) {
 		err = i18n.Errorf("%s: %w", operation.Words(op), err)
 	}
 
@@ -296,8 +296,8 @@ func (g *Gateway) operate(ctx context.Context, q api.OperationRequest) error {
 }
 
 // handleFault answers api.PostFault: it checks the fault and asks the manager to inject it.
-func (g *Gateway) inject(ctx context.Context, q api.FaultRequest) error {
-	f, err := g.find()
+func (g *Gateway) handleFault(ctx context.Context, q api.FaultRequest) error {
+	f, err := g.findDeployment()
 	if err == nil {
 		_, err = checkFault(ctx, f.Record, q)
 	}
@@ -306,7 +306,7 @@ func (g *Gateway) inject(ctx context.Context, q api.FaultRequest) error {
 		return err
 	}
 
-	if _, err = ask(ctx, f, api.PostFault, q, nil); errors.Is(err, api.ErrNoManager) {
+	if _, err = askManager(ctx, f, api.PostFault, q, nil); errors.Is(err, api.ErrNoManager) {
 		err = i18n.Errorf("%s: %w", q.Fault, err)
 	}
 
@@ -314,13 +314,13 @@ func (g *Gateway) inject(ctx context.Context, q api.FaultRequest) error {
 }
 
 // handleDrift answers api.PostDrift: it checks the confirmation and asks the manager to resolve the drift.
-func (g *Gateway) resolveDrift(ctx context.Context, q api.DriftRequest) error {
-	f, err := g.find()
+func (g *Gateway) handleDrift(ctx context.Context, q api.DriftRequest) error {
+	f, err := g.findDeployment()
 	if err == nil {
 		err = checkDrift(ctx, f.Record, q)
 	}
 	if err == nil {
-		_, err = ask(ctx, f, api.PostDrift, q, nil)
+		_, err = askManager(ctx, f, api.PostDrift, q, nil)
 	}
 
 	return err

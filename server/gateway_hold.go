@@ -12,7 +12,7 @@ import (
 // holdManager keeps a connection to the deployment's manager open until the gateway stops. A manager that has neither
 // instances nor clients soon removes its deployment, but a client may need minutes to build or send images before its
 // first plan.
-func (g *Gateway) hold(f deployment.Handle) {
+func (g *Gateway) holdManager(f deployment.Handle) {
 	ctx, cancel := context.WithCancel(context.Background())
 
 	var connection sync.WaitGroup
@@ -31,8 +31,8 @@ func (g *Gateway) hold(f deployment.Handle) {
 // closes the next connection; release may be nil.
 func (g *Gateway) replaceHold(release func()) {
 	g.mu.Lock()
-	previous := g.release
-	g.release = release
+	previous := g.releaseHold
+	g.releaseHold = release
 	g.mu.Unlock()
 
 	if previous != nil {

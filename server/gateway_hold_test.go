@@ -22,7 +22,7 @@ func TestGatewayHoldsItsManager(t *testing.T) {
 
 	var streams wait.Log[string]
 	manager := Handler(d.Running, "test")
-	l, err := listen(socket, http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+	l, err := listenUnix(socket, http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if strings.HasSuffix(req.URL.Path, "/events") {
 			streams.Add("open")
 			defer streams.Add("closed")

@@ -15,12 +15,12 @@ import (
 var errLogRemoved = i18n.Errorf("the deployment was removed before the rest of its log was read")
 
 // reconnectInterval is how often a request that follows the logs looks for a new manager.
-const reconnectEvery = 500 * time.Millisecond
+const reconnectInterval = 500 * time.Millisecond
 
 // handleLogs answers api.GetLogs with the lines from the manager. If no manager is running or the manager exits, it
 // sends the remaining lines from the stored files.
-func (g *Gateway) logs(ctx context.Context, q api.LogQuery, send func(api.LogLine) error) error {
-	f, err := g.find()
+func (g *Gateway) handleLogs(ctx context.Context, q api.LogQuery, send func(api.LogLine) error) error {
+	f, err := g.findDeployment()
 	if err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func (g *Gateway) logs(ctx context.Context, q api.LogQuery, send func(api.LogLin
 		return followLogs(api.WithTimeout(ctx, 0), f, q, send)
 	}
 
-	switch err := askLogs(ctx, f, &q, send); {
+	switch err := streamManagerLogs(ctx, f, &q, send); {
 	case !errors.Is(err, api.ErrNoManager) && !errors.Is(err, api.ErrEnded):
 		return err
 	case errors.Is(err, api.ErrEnded) && f.IsRemoved():
@@ -48,7 +48,7 @@ func (g *Gateway) logs(ctx context.Context, q api.LogQuery, send func(api.LogLin
 // removed.
 func followLogs(ctx context.Context, f deployment.Handle, q api.LogQuery, send func(api.LogLine) error) error {
 	for noted := false; ; {
-		err := askLogs(ctx, f, &q, func(l api.LogLine) error {
+		err := streamManagerLogs(ctx, f, &q, func(l api.LogLine) error {
 			noted = false
 			return send(l)
 		})
@@ -81,7 +81,7 @@ func followLogs(ctx context.Context, f deployment.Handle, q api.LogQuery, send f
 			noted = true
 		}
 
-		if err := retry.Sleep(ctx, reconnectEvery); err != nil {
+		if err := retry.Sleep(ctx, reconnectInterval); err != nil {
 			return err
 		}
 	}
@@ -89,7 +89,7 @@ func followLogs(ctx context.Context, f deployment.Handle, q api.LogQuery, send f
 
 // streamManagerLogs sends the log lines that the manager returns. It updates q so that the next request continues after
 // these lines.
-func askLogs(ctx context.Context, f deployment.Handle, q *api.LogQuery, send func(api.LogLine) error) error {
+func streamManagerLogs(ctx context.Context, f deployment.Handle, q *api.LogQuery, send func(api.LogLine) error) error {
 	return client.Stream(ctx, f.Manager(), api.GetLogs, *q, func(l api.LogLine) error {
 		q.After = l.Seq
 		q.New = false

@@ -11,10 +11,10 @@ import (
 )
 
 // findLostApps returns the applications of this host whose state folder was deleted while they were running.
-func (g *Gateway) lost(ctx context.Context) deployment.Lost {
+func (g *Gateway) findLostApps(ctx context.Context) deployment.Lost {
 	var target map[string]string
-	if _, name := g.files(); name != "" {
-		e, _, err := g.environment()
+	if _, name := g.clientFiles(); name != "" {
+		e, _, err := g.readEnvironment()
 		if err != nil {
 			return nil // only the environment's files say which engine to ask
 		}
@@ -29,16 +29,16 @@ func (g *Gateway) lost(ctx context.Context) deployment.Lost {
 
 // handleStatus answers api.GetStatus. If the state folder was deleted but the containers are still running, the error
 // says so, instead of claiming that nothing is deployed.
-func (g *Gateway) status(ctx context.Context, q api.None) (api.Status, error) {
-	f, err := g.find()
+func (g *Gateway) handleStatus(ctx context.Context, q api.None) (api.Status, error) {
+	f, err := g.findDeployment()
 	if errors.Is(err, api.ErrNoDeployment) {
-		return api.Status{}, cmp.Or(g.lost(ctx).Of(g.Reference).Err(), err)
+		return api.Status{}, cmp.Or(g.findLostApps(ctx).Of(g.Reference).Err(), err)
 	}
 	if err != nil {
 		return api.Status{}, err
 	}
 
-	return status(ctx, f, q)
+	return readStatus(ctx, f, q)
 }
 
 // removeLost removes an application whose state folder was deleted. If the application is not in that situation, it
@@ -46,7 +46,7 @@ func (g *Gateway) status(ctx context.Context, q api.None) (api.Status, error) {
 func (g *Gateway) removeLost(
 	ctx context.Context, q api.RemovalRequest, notFound error, progress func(i18n.Text),
 ) (deployment.Handle, error) {
-	lost := g.lost(ctx)
+	lost := g.findLostApps(ctx)
 	record, found := lost.Find(g.Reference)
 	if !found {
 		return deployment.Handle{}, notFound

@@ -15,10 +15,10 @@ import (
 
 // launchConfigFor returns the configuration of the manager that a request asks for. For an environment, the targets are
 // read from the client's files, unless the request keeps the settings of the existing deployment (Known).
-func (g *Gateway) launchOf(q api.ManagerRequest) (launch, error) {
-	l := launch{ManagerRequest: q, Root: g.Options.Root}
+func (g *Gateway) launchConfigFor(q api.ManagerRequest) (launchConfig, error) {
+	l := launchConfig{ManagerRequest: q, Root: g.Options.Root}
 	l.Source, l.Environment = deployment.SplitReference(g.Reference)
-	if f, err := g.find(); err == nil && (q.Known || (q.Keep && l.Environment != "")) {
+	if f, err := g.findDeployment(); err == nil && (q.Known || (q.Keep && l.Environment != "")) {
 		l.Source = f.Source
 		l.Environment = f.Environment
 		l.Known = true
@@ -28,7 +28,7 @@ func (g *Gateway) launchOf(q api.ManagerRequest) (launch, error) {
 		return l, nil
 	}
 
-	e, p, err := g.environment()
+	e, p, err := g.readEnvironment()
 	l.Machines = p.Kind
 	l.Target = e.Target
 	l.Recipes = deployment.Run
@@ -43,8 +43,8 @@ func isOutdated(st api.Status) bool {
 
 // handlePlan answers api.GetPlan with the manager's plan. If no manager is running, or if the manager will be replaced,
 // the gateway itself computes the plan that the next manager would make.
-func (g *Gateway) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
-	l, err := g.launchOf(api.ManagerRequest{Choices: q.Choices, Known: q.Back})
+func (g *Gateway) handlePlan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
+	l, err := g.launchConfigFor(api.ManagerRequest{Choices: q.Choices, Known: q.Back})
 	if err != nil {
 		return api.Plan{}, err
 	}
@@ -53,15 +53,15 @@ func (g *Gateway) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 		return api.Plan{}, err
 	}
 
-	o := l.options(g.Program, g.Options.Progress)
+	o := l.deploymentOptions(g.Program, g.Options.Progress)
 	o.Unadmitted = q.Unadmitted
 
 	if !q.Back {
-		q.Files, o.Draft = g.uploaded()
+		q.Files, o.Draft = g.lastUpload()
 	}
 
 	outdated := false
-	if f, err := g.find(); err == nil {
+	if f, err := g.findDeployment(); err == nil {
 		st, err := f.Manager().Status(ctx)
 		outdated = err == nil && isOutdated(st)
 		switch {
@@ -69,111 +69,111 @@ func (g *Gateway) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 			return api.Plan{}, err
 		case err == nil && !outdated && !o.Retargets(f.Record):
 			q.Choices = l.Choices
-			g.keep(deployment.Plan{})
+			g.setLocalPlan(deployment.Plan{})
 			if p, err := client.Get(ctx, f.Manager(), api.GetPlan, q); !f.Vanished(ctx, err) {
 				return p, err
 			}
 		}
 	}
 
-	c, err := deployment.Preview(ctx, o, wantedBy(q))
+	c, err := deployment.Preview(ctx, o, planOptionsOf(q))
 	if err != nil {
 		return api.Plan{}, err
 	}
 
-	g.keep(c)
-	p := checked(c)
+	g.setLocalPlan(c)
+	p := checkedSummary(c)
 	p.Outdated = outdated
 
 	return p, nil
 }
 
 // handleApply forwards api.PostApply to the manager, with the files that the client uploaded last.
-func (g *Gateway) apply(ctx context.Context, q api.ApplyRequest, send func(api.ApplyPart) error) error {
-	f, err := g.find()
+func (g *Gateway) handleApply(ctx context.Context, q api.ApplyRequest, send func(api.ApplyPart) error) error {
+	f, err := g.findDeployment()
 	if err != nil {
 		return err
 	}
 
-	q.Files, _ = g.uploaded()
+	q.Files, _ = g.lastUpload()
 	return f.AskOrRead(ctx, func(c *client.Client) error { return client.Stream(ctx, c, api.PostApply, q, send) }, nil)
 }
 
 // setLocalPlan remembers the last plan that the gateway computed itself. The zero value means that the manager made the
 // last plan.
-func (g *Gateway) keep(c deployment.Plan) {
+func (g *Gateway) setLocalPlan(c deployment.Plan) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.previews = c
+	g.lastLocalPlan = c
 }
 
 // localPlan returns the last plan, and whether the gateway computed that plan itself.
-func (g *Gateway) kept() (c deployment.Plan, there bool) {
+func (g *Gateway) localPlan() (c deployment.Plan, ok bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.previews, g.previews.Template() != nil
+	return g.lastLocalPlan, g.lastLocalPlan.Template() != nil
 }
 
 // handleRehearsal answers api.GetRehearsal. The process that made the last plan, the gateway or the manager, simulates
 // it.
-func (g *Gateway) rehearsal(ctx context.Context, q api.RehearsalQuery) (api.Rehearsal, error) {
-	if c, there := g.kept(); there {
+func (g *Gateway) handleRehearsal(ctx context.Context, q api.RehearsalQuery) (api.Rehearsal, error) {
+	if c, there := g.localPlan(); there {
 		return rehearse(ctx, c, q)
 	}
 
-	f, err := g.find()
+	f, err := g.findDeployment()
 	if err != nil {
 		return api.Rehearsal{}, err
 	}
 
-	return ask(ctx, f, api.GetRehearsal, q, nil)
+	return askManager(ctx, f, api.GetRehearsal, q, nil)
 }
 
 // approveRestart returns an error unless the user has seen and approved the plan for which the manager is replaced. The
 // approval is needed in advance, because a new manager acts on its targets without a plan, and stores them. If the plan
 // is approved, the uploaded files are installed as the application's folder.
-func (g *Gateway) approveRestart(ctx context.Context, l launch) error {
+func (g *Gateway) approveRestart(ctx context.Context, l launchConfig) error {
 	if l.Approval == (api.Approval{}) {
 		return api.ErrRestart
 	}
 
-	o := l.options(g.Program, nil)
+	o := l.deploymentOptions(g.Program, nil)
 	if !l.Back {
-		_, o.Draft = g.uploaded()
+		_, o.Draft = g.lastUpload()
 	}
 
 	w := release.Wanted{Back: l.Back, Release: l.Release, Restart: l.Restart, AtOnce: l.AtOnce, FreePorts: l.FreePorts}
 	c, err := deployment.Preview(ctx, o, w)
 	if err == nil {
-		err = checkApproval(ctx, checked(c), l.Approval)
+		err = checkApproval(ctx, checkedSummary(c), l.Approval)
 	}
 
 	if err != nil || o.Draft == "" {
 		return err
 	}
 
-	u, err := g.uploads()
+	u, err := g.findUploadStore()
 	if err != nil {
 		return err
 	}
 
-	return u.promote(o.Draft)
+	return u.installAsSource(o.Draft)
 }
 
 // handleManager answers api.PostManager: it makes sure that a manager is running, and applies the environment's listen
 // settings.
-func (g *Gateway) manage(ctx context.Context, q api.ManagerRequest, send func(api.ManagerPart) error) error {
-	l, err := g.launchOf(q)
+func (g *Gateway) handleManager(ctx context.Context, q api.ManagerRequest, send func(api.ManagerPart) error) error {
+	l, err := g.launchConfigFor(q)
 	if err != nil {
 		return err
 	}
 
 	progress := func(text i18n.Text) { _ = send(api.ManagerPart{Text: text}) }
-	started, err := g.start(ctx, l, progress)
-	if f, absent := g.find(); err == nil && absent == nil && !l.Known {
-		g.hold(f)
+	started, err := g.ensureManager(ctx, l, progress)
+	if f, findErr := g.findDeployment(); err == nil && findErr == nil && !l.Known {
+		g.holdManager(f)
 		if !q.Keep {
-			err = g.applyListen(ctx, f, progress)
+			err = g.applyListenSettings(ctx, f, progress)
 		}
 	}
 
@@ -187,33 +187,35 @@ func (g *Gateway) manage(ctx context.Context, q api.ManagerRequest, send func(ap
 // ensureManager makes sure that a process manages the deployment: an existing manager, this process, or a new process
 // in the background. A background manager that is outdated or has other targets is replaced. The result is true if a
 // manager was started.
-func (g *Gateway) start(ctx context.Context, l launch, progress func(i18n.Text)) (started bool, err error) {
+func (g *Gateway) ensureManager(
+	ctx context.Context, l launchConfig, progress func(i18n.Text),
+) (started bool, err error) {
 	host := g.Options.Host()
-	o := l.options(g.Program, progress)
+	o := l.deploymentOptions(g.Program, progress)
 
 	f, st, err := host.FindManager(ctx, l.Domain, l.reference())
 	if errors.Is(err, api.ErrUnresponsive) {
 		return false, err
 	}
 
-	managed := err == nil // otherwise deployment.Open reports what is wrong
-	outdated := managed && !l.Keep && isOutdated(st)
+	isManaged := err == nil // otherwise deployment.Open reports what is wrong
+	outdated := isManaged && !l.Keep && isOutdated(st)
 	retargeted := f.Domain != "" && o.Retargets(f.Record)
 	switch {
-	case managed && !st.Background && (outdated || st.Version == ""):
+	case isManaged && !st.Background && (outdated || st.Version == ""):
 		return false,
 			i18n.Errorf("%w (process %d), an older version: end it with Ctrl-C or roboconf down, then run this again",
 				api.ErrHeld, st.Pid)
-	case managed && !st.Background, !outdated && !retargeted:
+	case isManaged && !st.Background, !outdated && !retargeted:
 	default:
-		if err := g.stop(ctx, l, f, managed, progress); err != nil {
+		if err := g.prepareRestart(ctx, l, f, isManaged, progress); err != nil {
 			return false, err
 		}
-		managed = false
+		isManaged = false
 	}
 
-	if managed {
-		return false, join(ctx, l, f, progress)
+	if isManaged {
+		return false, joinDeployment(ctx, l, f, progress)
 	}
 
 	if l.Attached {
@@ -221,17 +223,17 @@ func (g *Gateway) start(ctx context.Context, l launch, progress func(i18n.Text))
 		if err == nil {
 			g.mu.Lock()
 			defer g.mu.Unlock()
-			g.attached = append(g.attached, leave)
+			g.stopManagers = append(g.stopManagers, leave)
 		}
 		return true, err
 	}
 
-	err = g.spawn(ctx, l, progress)
-	switch f, _, absent := host.FindManager(ctx, l.Domain, l.reference()); {
-	case absent == nil && err != nil: // another command was faster
+	err = g.spawnManager(ctx, l, progress)
+	switch f, _, findErr := host.FindManager(ctx, l.Domain, l.reference()); {
+	case findErr == nil && err != nil: // another command was faster
 		l.Broker = ""
-		return false, join(ctx, l, f, progress)
-	case absent != nil && err == nil:
+		return false, joinDeployment(ctx, l, f, progress)
+	case findErr != nil && err == nil:
 		err = i18n.Errorf("start the manager: it ended at once")
 	}
 
@@ -240,8 +242,8 @@ func (g *Gateway) start(ctx context.Context, l launch, progress func(i18n.Text))
 
 // prepareRestart prepares a deployment for a new manager that runs this program with the targets in l. It checks the
 // user's approval and, if isManaged is set, stops the current manager and waits for it to exit.
-func (g *Gateway) stop(
-	ctx context.Context, l launch, f deployment.Handle, managed bool, progress func(i18n.Text),
+func (g *Gateway) prepareRestart(
+	ctx context.Context, l launchConfig, f deployment.Handle, isManaged bool, progress func(i18n.Text),
 ) error {
 	if l.Environment != "" && (!l.Known || l.Back) {
 		if err := g.approveRestart(ctx, l); err != nil {
@@ -249,13 +251,13 @@ func (g *Gateway) stop(
 		}
 	}
 
-	g.keep(deployment.Plan{})
+	g.setLocalPlan(deployment.Plan{})
 
-	if !managed {
+	if !isManaged {
 		return nil
 	}
 
-	if l.options(g.Program, nil).Retargets(f.Record) {
+	if l.deploymentOptions(g.Program, nil).Retargets(f.Record) {
 		progress("the target was changed: starting the manager again")
 	} else {
 		progress("the manager is an older version: starting this one")
@@ -272,7 +274,7 @@ func (g *Gateway) stop(
 
 // joinDeployment adds the application in l to a deployment whose manager is running, unless it is already part of it.
 // It then makes the manager switch to the broker in l, if l names one.
-func join(ctx context.Context, l launch, f deployment.Handle, progress func(i18n.Text)) error {
+func joinDeployment(ctx context.Context, l launchConfig, f deployment.Handle, progress func(i18n.Text)) error {
 	if err := f.CheckOptions(l.Machines, l.Recipes); err != nil {
 		return err
 	}
@@ -301,7 +303,7 @@ func join(ctx context.Context, l launch, f deployment.Handle, progress func(i18n
 }
 
 // spawnManager starts a manager in the background and waits until it is ready. It uses g.Waiting if that is set.
-func (g *Gateway) spawn(ctx context.Context, l launch, progress func(i18n.Text)) (err error) {
+func (g *Gateway) spawnManager(ctx context.Context, l launchConfig, progress func(i18n.Text)) (err error) {
 	g.mu.Lock()
 	p := g.Waiting
 	g.Waiting = nil
@@ -313,5 +315,5 @@ func (g *Gateway) spawn(ctx context.Context, l launch, progress func(i18n.Text))
 		}
 	}
 
-	return p.manage(ctx, l, progress)
+	return p.startManaging(ctx, l, progress)
 }

@@ -18,7 +18,7 @@ const maxRestarts = 3
 
 // handleRemoval answers api.PostRemoval: it removes the application. The manager does the work if one is running or is
 // needed.
-func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(api.RemovalPart) error) error {
+func (g *Gateway) handleRemoval(ctx context.Context, q api.RemovalRequest, send func(api.RemovalPart) error) error {
 	var result api.Removal
 	progress := removalProgress(&result, send)
 
@@ -30,7 +30,7 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 		}
 
 		if len(q.Lost) == 0 {
-			g.manageForRecipes(ctx, f, progress.Report)
+			g.startManagerForRemoval(ctx, f, progress.Report)
 		}
 	}
 
@@ -38,7 +38,7 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 	for left := maxRestarts; errors.Is(err, api.ErrManagerEnded) && left > 0; left-- {
 		progress.Report("the manager ended unexpectedly")
 		if len(q.Lost) == 0 {
-			g.manageForRecipes(ctx, f, progress.Report)
+			g.startManagerForRemoval(ctx, f, progress.Report)
 		}
 		f, err = host.Down(ctx, g.Reference, silent, progress, q.Lost...)
 	}
@@ -48,21 +48,21 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 	}
 
 	if errors.Is(err, deployment.ErrShared) {
-		l := g.launchFor(f)
+		l := g.existingLaunchConfig(f)
 		l.Attached = true
-		if _, err = g.start(ctx, l, progress.Report); err == nil {
+		if _, err = g.ensureManager(ctx, l, progress.Report); err == nil {
 			f, err = host.Down(ctx, f.Reference(), silent, progress)
 		}
 	}
 
 	if q.Images && (err == nil || errors.Is(err, api.ErrNoDeployment)) {
-		if f, invalid := g.planned(ctx); invalid == nil {
+		if f, planErr := g.plannedDeployment(ctx); planErr == nil {
 			_ = f.RemoveImages(ctx) // a server without an engine has no images
 		}
 	}
 
 	if errors.Is(err, api.ErrNoDeployment) && q.Volumes {
-		if f, invalid := g.planned(ctx); invalid == nil {
+		if f, planErr := g.plannedDeployment(ctx); planErr == nil {
 			err = cmp.Or(f.ForgetPorts(), err)
 		}
 	}
@@ -94,14 +94,14 @@ func removalProgress(result *api.Removal, send func(api.RemovalPart) error) remo
 }
 
 // existingLaunchConfig returns the configuration for a manager that keeps the current settings of a deployment.
-func (g *Gateway) launchFor(f deployment.Handle) launch {
+func (g *Gateway) existingLaunchConfig(f deployment.Handle) launchConfig {
 	known := api.ManagerRequest{Known: true}
-	return launch{ManagerRequest: known, Root: g.Options.Root, Source: f.Source, Environment: f.Environment}
+	return launchConfig{ManagerRequest: known, Root: g.Options.Root, Source: f.Source, Environment: f.Environment}
 }
 
 // startManagerForRemoval starts the manager of an environment if one is needed to run the stop and undeploy recipes. If
 // that fails, deployment.Host.Down reports that the recipes are skipped.
-func (g *Gateway) manageForRecipes(ctx context.Context, f deployment.Handle, progress func(i18n.Text)) {
+func (g *Gateway) startManagerForRemoval(ctx context.Context, f deployment.Handle, progress func(i18n.Text)) {
 	if !f.NeedsManagerToEnd(time.Now()) {
 		return
 	}
@@ -111,7 +111,7 @@ func (g *Gateway) manageForRecipes(ctx context.Context, f deployment.Handle, pro
 	}
 
 	progress("starting its manager, so that the stop and undeploy recipes run")
-	_, err := g.start(ctx, g.launchFor(f), progress)
+	_, err := g.ensureManager(ctx, g.existingLaunchConfig(f), progress)
 	if err == nil {
 		err = f.Manager().AwaitAgents(ctx, progress)
 	}

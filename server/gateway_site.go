@@ -11,38 +11,38 @@ import (
 
 // addSiteRoutes adds the routes for tokens, links and the TCP port. They are forwarded, because only a manager can
 // answer them.
-func (g *Gateway) siteRoutes(r router) {
-	forward(r, g, api.PostLink, nil)
-	forward(r, g, api.GetTokens, nil)
-	forward(r, g, api.PostToken, nil)
-	forward(r, g, api.PostTokenRemoval, nil)
-	forward(r, g, api.GetListen, nil)
-	forward(r, g, api.PostListen, nil)
-	forward(r, g, api.GetAudit, nil)
-	forward(r, g, api.PostTunnel, nil)
+func (g *Gateway) addSiteRoutes(r router) {
+	addForward(r, g, api.PostLink, nil)
+	addForward(r, g, api.GetTokens, nil)
+	addForward(r, g, api.PostToken, nil)
+	addForward(r, g, api.PostTokenRemoval, nil)
+	addForward(r, g, api.GetListen, nil)
+	addForward(r, g, api.PostListen, nil)
+	addForward(r, g, api.GetAudit, nil)
+	addForward(r, g, api.PostTunnel, nil)
 }
 
 // applyListenSettings makes the manager listen on TCP as configured in the environment of the deployment's first
 // application. Only a gateway does this, so that files uploaded with a token cannot open a port.
-func (g *Gateway) applyListen(ctx context.Context, f deployment.Handle, progress func(i18n.Text)) error {
+func (g *Gateway) applyListenSettings(ctx context.Context, f deployment.Handle, progress func(i18n.Text)) error {
 	if f.Environment == "" || f.Name != f.Stored.Name {
 		return nil
 	}
 
-	e, err := environment.Read(g.files())
+	e, err := environment.Read(g.clientFiles())
 	if err != nil {
 		return err
 	}
 
 	wanted := api.ListenSettings(e.Web)
-	l, err := ask(ctx, f, api.GetListen, api.None{}, nil)
+	l, err := askManager(ctx, f, api.GetListen, api.None{}, nil)
 	// This also covers a site whose files cannot be read, if no port is wanted.
 	if l.ListenSettings == wanted && l.Problem == "" {
 		return nil
 	}
 
 	if err == nil {
-		l, err = ask(ctx, f, api.PostListen, wanted, nil)
+		l, err = askManager(ctx, f, api.PostListen, wanted, nil)
 	}
 
 	if err != nil {

@@ -64,7 +64,7 @@ func TestAPushOpensAndClosesThePortOfItsEnvironment(t *testing.T) {
 	t.Parallel()
 
 	d := prepare(t, ordinary).listen()
-	g := newScript(t, d.gateway().routes())
+	g := newScript(t, d.gateway().newRouter())
 	push := func(settings string) api.Listening {
 		d.Write(fixture.Files{".roboconf/environments/staging.properties": "target = memory\n" + settings})
 		g.ok("POST /v1/manager")

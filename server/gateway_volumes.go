@@ -15,7 +15,7 @@ import (
 )
 
 // volumeStores gives access to the volumes of an environment or of this host.
-type volumes struct {
+type volumeStores struct {
 	engine  platform.VolumeStore // nil if there are no containers
 	clouds  []removal.CloudVolume
 	release func()
@@ -23,10 +23,10 @@ type volumes struct {
 
 // openVolumeStores connects to the places that hold the environment's volumes, or this host's volumes if there is no
 // environment. The caller must call release.
-func (g *Gateway) volumes(ctx context.Context) (v volumes, err error) {
+func (g *Gateway) openVolumeStores(ctx context.Context) (v volumeStores, err error) {
 	var e environment.Environment
 	remote := false
-	if dir, name := g.files(); name != "" {
+	if dir, name := g.clientFiles(); name != "" {
 		if e, err = environment.Read(dir, name); err != nil {
 			return v, err
 		}
@@ -35,7 +35,7 @@ func (g *Gateway) volumes(ctx context.Context) (v volumes, err error) {
 	}
 
 	if remote {
-		f, err := g.findOrPlan(ctx)
+		f, err := g.findOrPlanDeployment(ctx)
 		if err == nil {
 			v.clouds, err = f.CloudVolumes(ctx)
 		}
@@ -68,8 +68,8 @@ func (g *Gateway) volumes(ctx context.Context) (v volumes, err error) {
 }
 
 // handleVolumes answers api.GetVolumes with the volumes and their owners.
-func (g *Gateway) listVolumes(ctx context.Context, _ api.None) ([]api.Volume, error) {
-	v, err := g.volumes(ctx)
+func (g *Gateway) handleVolumes(ctx context.Context, _ api.None) ([]api.Volume, error) {
+	v, err := g.openVolumeStores(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (g *Gateway) listVolumes(ctx context.Context, _ api.None) ([]api.Volume, er
 }
 
 // describeVolumes returns the volumes with their owners.
-func (g *Gateway) describeVolumes(ctx context.Context, v volumes) (list []api.Volume, err error) {
+func (g *Gateway) describeVolumes(ctx context.Context, v volumeStores) (list []api.Volume, err error) {
 	list = []api.Volume{}
 	if v.engine != nil {
 		list, err = v.engine.Volumes(ctx, "")
@@ -90,10 +90,10 @@ func (g *Gateway) describeVolumes(ctx context.Context, v volumes) (list []api.Vo
 	}
 
 	var f deployment.Handle
-	if dir, _ := g.files(); dir != "" && len(list) > 0 {
+	if dir, _ := g.clientFiles(); dir != "" && len(list) > 0 {
 		var missing error
-		if f, missing = g.find(); errors.Is(missing, api.ErrNoDeployment) {
-			f, _ = g.planned(ctx) // if this fails, no volume counts as the application's own
+		if f, missing = g.findDeployment(); errors.Is(missing, api.ErrNoDeployment) {
+			f, _ = g.plannedDeployment(ctx) // if this fails, no volume counts as the application's own
 		}
 	}
 
@@ -133,8 +133,8 @@ func withOwner(v api.Volume, me platform.User, asked deployment.Record, known []
 
 // handleVolumeRemoval answers api.PostVolumeRemoval: it removes the named volumes and sends the name of each. After the
 // last volume of a lab, it also removes the lab's generated passwords.
-func (g *Gateway) removeVolumes(ctx context.Context, q api.VolumeRemovalRequest, send func(string) error) error {
-	v, err := g.volumes(ctx)
+func (g *Gateway) handleVolumeRemoval(ctx context.Context, q api.VolumeRemovalRequest, send func(string) error) error {
+	v, err := g.openVolumeStores(ctx)
 	if err != nil {
 		return err
 	}
@@ -142,8 +142,9 @@ func (g *Gateway) removeVolumes(ctx context.Context, q api.VolumeRemovalRequest,
 
 	// The record has just enough to find out whether the environment is protected, so nothing needs to be deployed.
 	var f deployment.Record
-	f.Source, f.Environment = g.files()
-	if err := confirm(ctx, f, i18n.Textf("remove the volumes %s", strings.Join(q.Names, ", "))); err != nil {
+	f.Source, f.Environment = g.clientFiles()
+	if err := requireConfirmation(ctx, f,
+		i18n.Textf("remove the volumes %s", strings.Join(q.Names, ", "))); err != nil {
 		return err
 	}
 
@@ -164,7 +165,7 @@ func (g *Gateway) removeVolumes(ctx context.Context, q api.VolumeRemovalRequest,
 	}
 
 	for _, name := range q.Names {
-		if err := v.remove(ctx, name); err != nil {
+		if err := v.removeVolume(ctx, name); err != nil {
 			return err
 		}
 		_ = send(name) // ctx is canceled if the client disconnects
@@ -179,8 +180,8 @@ func (g *Gateway) removeVolumes(ctx context.Context, q api.VolumeRemovalRequest,
 
 // removePasswords removes the generated secrets of a lab that is not deployed.
 func (g *Gateway) removePasswords(ctx context.Context) error {
-	if _, err := g.find(); errors.Is(err, api.ErrNoDeployment) {
-		if f, invalid := g.planned(ctx); invalid == nil && f.Name != "" {
+	if _, err := g.findDeployment(); errors.Is(err, api.ErrNoDeployment) {
+		if f, planErr := g.plannedDeployment(ctx); planErr == nil && f.Name != "" {
 			return f.Generated().Remove(f.Name)
 		}
 	}
@@ -190,7 +191,7 @@ func (g *Gateway) removePasswords(ctx context.Context) error {
 var errNoFreeVolume = i18n.Errorf("the application has no such volume in this environment, or a machine uses it")
 
 // removeVolume removes the named volume from the cloud, the host or the engine that has it.
-func (v volumes) remove(ctx context.Context, name string) error {
+func (v volumeStores) removeVolume(ctx context.Context, name string) error {
 	switch i := slices.IndexFunc(v.clouds, func(one removal.CloudVolume) bool { return one.Name == name }); {
 	case i >= 0:
 		return v.clouds[i].Remove(ctx)

@@ -9,10 +9,10 @@ import (
 )
 
 // giveUpHost makes the deployment give up a lost host, after checking the confirmation that the environment requires.
-func giveUp(ctx context.Context, d *deployment.Running, q api.LostHostRequest) (api.LostHost, error) {
+func giveUpHost(ctx context.Context, d *deployment.Running, q api.LostHostRequest) (api.LostHost, error) {
 	machine, err := d.MachineOn(q.Host)
 	if err == nil {
-		err = confirm(ctx, d.Current().Record,
+		err = requireConfirmation(ctx, d.Current().Record,
 			i18n.Textf("give up the host %s with the machine %s", machine.ID, machine.Key.Scope))
 	}
 
@@ -24,10 +24,10 @@ func giveUp(ctx context.Context, d *deployment.Running, q api.LostHostRequest) (
 }
 
 // handleLostHost forwards api.PostLostHost to the manager.
-func (g *Gateway) giveUp(ctx context.Context, q api.LostHostRequest) (api.LostHost, error) {
-	f, err := g.find()
+func (g *Gateway) handleLostHost(ctx context.Context, q api.LostHostRequest) (api.LostHost, error) {
+	f, err := g.findDeployment()
 	if err != nil {
 		return api.LostHost{}, err
 	}
-	return ask(ctx, f, api.PostLostHost, q, nil)
+	return askManager(ctx, f, api.PostLostHost, q, nil)
 }

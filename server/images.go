@@ -8,8 +8,8 @@ import (
 )
 
 // addImageRoutes adds the routes through which a single-server environment receives its images.
-func imageRoutes(r router, find func(context.Context) (deployment.Handle, error)) {
-	reply(r, api.PostImageOffer, func(ctx context.Context, q api.ImageOffer) (api.ImageNeed, error) {
+func addImageRoutes(r router, find func(context.Context) (deployment.Handle, error)) {
+	addReply(r, api.PostImageOffer, func(ctx context.Context, q api.ImageOffer) (api.ImageNeed, error) {
 		f, err := find(ctx)
 		if err != nil {
 			return api.ImageNeed{}, err
@@ -17,7 +17,7 @@ func imageRoutes(r router, find func(context.Context) (deployment.Handle, error)
 		return f.OfferImage(ctx, q)
 	})
 
-	accept(r, api.PostImage, func(ctx context.Context, q api.ImageContent) error {
+	addAction(r, api.PostImage, func(ctx context.Context, q api.ImageContent) error {
 		f, err := find(ctx)
 		if err != nil {
 			return err

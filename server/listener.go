@@ -18,36 +18,36 @@ import (
 )
 
 // socketServer serves HTTP requests on a unix socket.
-type listener struct {
-	http *http.Server
-	stop context.CancelFunc
-	work sync.WaitGroup
-	open atomic.Int64 // the number of open connections
+type socketServer struct {
+	http      *http.Server
+	stop      context.CancelFunc
+	work      sync.WaitGroup
+	openConns atomic.Int64 // the number of open connections
 
-	unix   *net.UnixListener
-	socket fs.FileInfo // identifies the listener's socket file
+	unix       *net.UnixListener
+	socketFile fs.FileInfo // identifies the listener's socket file
 }
 
 // Connected reports whether a client is connected.
-func (s *listener) Connected() bool { return s.open.Load() > 0 }
+func (s *socketServer) Connected() bool { return s.openConns.Load() > 0 }
 
 // trackConnection counts the open connections. It is the server's ConnState hook.
-func (s *listener) count(_ net.Conn, state http.ConnState) {
+func (s *socketServer) trackConnection(_ net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew: // net/http reports this state before Serve can return
-		s.open.Add(1)
+		s.openConns.Add(1)
 		s.work.Add(1)
 	case http.StateClosed: // after the last response
-		s.open.Add(-1)
+		s.openConns.Add(-1)
 		s.work.Done()
 	}
 }
 
 // listenUnix serves routes on a socket that only the current user can use. It replaces a socket that a dead process
 // left behind, but returns an error if a process still answers there.
-func listen(path string, routes http.Handler) (*listener, error) {
+func listenUnix(path string, routes http.Handler) (*socketServer, error) {
 	ctx, stop := context.WithCancel(context.Background()) // lasts until Close is called
-	s := &listener{stop: stop, http: &http.Server{
+	s := &socketServer{stop: stop, http: &http.Server{
 		Handler:           routes,
 		ReadHeaderTimeout: ioTimeout,
 		IdleTimeout:       ioTimeout,
@@ -57,7 +57,7 @@ func listen(path string, routes http.Handler) (*listener, error) {
 		},
 	}}
 
-	s.http.ConnState = s.count
+	s.http.ConnState = s.trackConnection
 
 	if err := s.Move(path); err != nil {
 		stop()
@@ -68,14 +68,14 @@ func listen(path string, routes http.Handler) (*listener, error) {
 }
 
 // ListensAt reports whether path is the server's socket. It is false once the file has been deleted or replaced.
-func (s *listener) ListensAt(path string) bool {
+func (s *socketServer) ListensAt(path string) bool {
 	now, err := os.Stat(path)
-	return err == nil && os.SameFile(now, s.socket)
+	return err == nil && os.SameFile(now, s.socketFile)
 }
 
 // Move listens on a new socket, as listenUnix does, and closes the previous one. Responses in progress continue. Move
 // must not be called concurrently with ListensAt or Close.
-func (s *listener) Move(path string) error {
+func (s *socketServer) Move(path string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return i18n.Errorf("make the folder of the socket: %w", err)
 	}
@@ -106,9 +106,9 @@ func (s *listener) Move(path string) error {
 	}
 
 	s.unix = unix
-	s.socket = socket
+	s.socketFile = socket
 	// Serve returns when the listener is closed.
-	s.work.Go(func() { _ = s.http.Serve(released{unix}) })
+	s.work.Go(func() { _ = s.http.Serve(legacyRejectingListener{unix}) })
 
 	return nil
 }
@@ -117,7 +117,7 @@ func (s *listener) Move(path string) error {
 const closeTimeout = time.Second
 
 // Close cancels all requests, waits for their handlers to return, and removes the socket.
-func (s *listener) Close() {
+func (s *socketServer) Close() {
 	s.stop()
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
@@ -135,7 +135,7 @@ type connKey struct{}
 // isAbandoned reports whether the client closed its connection before the request was read, which happens when the
 // server was suspended. The request's context is only canceled later, so an empty write is used as the test: a write to
 // a unix socket without a peer fails with EPIPE even if it is empty, see unix(7).
-func abandoned(req *http.Request) bool {
+func isAbandoned(req *http.Request) bool {
 	conn, ok := req.Context().Value(connKey{}).(net.Conn)
 	if !ok {
 		return false
@@ -147,7 +147,7 @@ func abandoned(req *http.Request) bool {
 
 // serveHTTP2 answers the requests on one connection with HTTP/2. It returns when the connection is closed and all
 // handlers have returned.
-func serveOne(conn net.Conn, handler http.Handler) {
+func serveHTTP2(conn net.Conn, handler http.Handler) {
 	var handlers sync.RWMutex // each running handler holds a read lock
 	s := &http.Server{Protocols: new(http.Protocols), ErrorLog: log.New(io.Discard, "", 0)}
 	s.Protocols.SetUnencryptedHTTP2(true)
@@ -165,7 +165,7 @@ func serveOne(conn net.Conn, handler http.Handler) {
 
 // serveConn makes s serve a single connection. It returns when the connection is closed or hijacked by a handler.
 func serveConn(s *http.Server, conn net.Conn) {
-	l := &oneListener{conn: make(chan net.Conn, 1), address: conn.LocalAddr()}
+	l := &singleConnListener{conn: make(chan net.Conn, 1), address: conn.LocalAddr()}
 	l.conn <- conn
 
 	ended := sync.OnceFunc(func() { close(l.conn) })
@@ -179,18 +179,18 @@ func serveConn(s *http.Server, conn net.Conn) {
 }
 
 // singleConnListener is a net.Listener that accepts the one connection in its channel.
-type oneListener struct {
+type singleConnListener struct {
 	conn    chan net.Conn
 	address net.Addr
 }
 
 // Accept returns the connection on the first call. The next call blocks until the channel is closed, and then fails.
-func (l *oneListener) Accept() (net.Conn, error) {
+func (l *singleConnListener) Accept() (net.Conn, error) {
 	if conn, open := <-l.conn; open {
 		return conn, nil
 	}
 	return nil, net.ErrClosed
 }
 
-func (l *oneListener) Close() error   { return nil }
-func (l *oneListener) Addr() net.Addr { return l.address }
+func (l *singleConnListener) Close() error   { return nil }
+func (l *singleConnListener) Addr() net.Addr { return l.address }

@@ -53,7 +53,7 @@ var Committed = sync.OnceValue(func() (at time.Time) {
 
 // buildTime returns the modification time of this program's executable. Clients with version 1 of the API use it to
 // decide whether to replace a manager.
-var built = sync.OnceValue(func() time.Time {
+var buildTime = sync.OnceValue(func() time.Time {
 	self, _ := os.Executable() // if this fails, Stat fails too
 	info, err := os.Stat(self)
 	if err != nil {
@@ -65,23 +65,23 @@ var built = sync.OnceValue(func() time.Time {
 
 // managerServer answers API requests for the deployment that this process manages.
 type managerServer struct {
-	first      *deployment.Running
-	program    Program
-	background bool // the process runs only the manager
-	onTCP      bool // see tcpHandler
-	shared     *shared
-	site       *lazySite
+	firstApp     *deployment.Running
+	program      Program
+	isBackground bool // the process runs only the manager
+	onTCP        bool // see tcpHandler
+	shared       *sharedViews
+	site         *lazySite
 }
 
 // sharedViews holds what a manager computes once for all its readers.
-type shared struct {
+type sharedViews struct {
 	pictures picture.Cache
 	tracker  updates.Tracker
 }
 
 // Handler returns the HTTP handler of the manager of d. version is the program version that the manager reports.
 func Handler(d *deployment.Running, version string) http.Handler {
-	m := managerServer{first: d, program: Program{Version: version}}
+	m := managerServer{firstApp: d, program: Program{Version: version}}
 	return m.withSite(slog.New(slog.DiscardHandler))
 }
 
@@ -92,115 +92,119 @@ func (m managerServer) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	req.URL.Path = path
 	req.URL.RawPath = ""
 
-	d, err := m.first.Of(cmp.Or(name, m.first.Current().Stored.Name))
+	d, err := m.firstApp.Of(cmp.Or(name, m.firstApp.Current().Stored.Name))
 	if g, _ := api.GrantOf(req.Context()); g.Application != "" && errors.Is(err, api.ErrNoApplication) {
 		err = api.ErrNoApplication.With("name", name) // does not reveal the names of the other applications
 	}
 
 	if err != nil {
-		newResponse(w, req).fail(err)
+		newResponseWriter(w, req).writeError(err)
 		return
 	}
 
-	u, _ := m.program.uploadsOf(d.Source, func() (deployment.Handle, error) { return d.Current(), nil })
-	m.routes(managed{d, u, &m.shared.tracker}).ServeHTTP(w, req)
+	u, _ := m.program.uploadStoreFor(d.Source, func() (deployment.Handle, error) { return d.Current(), nil })
+	m.newRouter(managedApp{d, u, &m.shared.tracker}).ServeHTTP(w, req)
 }
 
 // managedApp is one application that this process manages. Its methods answer the requests about that application.
-type managed struct {
+type managedApp struct {
 	*deployment.Running
-	uploads uploads
+	uploads uploadStore
 	tracker *updates.Tracker
 }
 
 // addPlanRoutes adds the routes for uploading files, and for making, applying and following plans.
-func (d managed) planRoutes(r router) {
-	uploadRoutes(r, func() (uploads, error) { return d.uploads, nil }, func(uploads, string) error { return nil })
-	reply(r, api.GetPlan, d.plan)
-	reply(r, api.GetRehearsal, func(ctx context.Context, q api.RehearsalQuery) (api.Rehearsal, error) {
+func (d managedApp) addPlanRoutes(r router) {
+	addUploadRoutes(r, func() (uploadStore, error) {
+		return d.uploads, nil
+	}, func(uploadStore, string) error { return nil })
+	addReply(r, api.GetPlan, d.handlePlan)
+	addReply(r, api.GetRehearsal, func(ctx context.Context, q api.RehearsalQuery) (api.Rehearsal, error) {
 		return rehearse(ctx, d.Proposed(), q)
 	})
-	reply(r, api.GetDiff, d.diff)
-	stream(r, api.PostApply, d.apply)
-	reply(r, api.GetGate, func(ctx context.Context, _ api.None) (api.Gate, error) { return d.Gate(ctx), nil })
-	stream(r, api.GetRollout, d.rollout)
-	reply(r, api.GetRequested, func(context.Context, api.None) (map[string]map[string]string, error) {
+	addReply(r, api.GetDiff, d.handleDiff)
+	addStream(r, api.PostApply, d.handleApply)
+	addReply(r, api.GetGate, func(ctx context.Context, _ api.None) (api.Gate, error) { return d.Gate(ctx), nil })
+	addStream(r, api.GetRollout, d.handleRollout)
+	addReply(r, api.GetRequested, func(context.Context, api.None) (map[string]map[string]string, error) {
 		return d.Present().Requested, nil
 	})
 }
 
 // newRouter returns a router with all routes of a manager for one application.
-func (m managerServer) routes(d managed) router {
+func (m managerServer) newRouter(d managedApp) router {
 	r := router{}
-	recordRoutes(r, func() (deployment.View, error) { return d.Running, nil })
-	m.siteRoutes(r, d)
-	reply(r, api.GetStatus, func(context.Context, api.None) (api.Status, error) { return m.status(d), nil })
-	reply(r, api.GetOpenAPI, func(context.Context, api.None) (api.Bytes, error) {
+	addRecordRoutes(r, func() (deployment.View, error) { return d.Running, nil })
+	m.addSiteRoutes(r, d)
+	addReply(r, api.GetStatus, func(context.Context, api.None) (api.Status, error) { return m.readStatus(d), nil })
+	addReply(r, api.GetOpenAPI, func(context.Context, api.None) (api.Bytes, error) {
 		return []byte(reference.OpenAPI), nil
 	})
 	r[api.GetEvents.String()] = d.serveEvents
-	stream(r, api.GetHistory, func(_ context.Context, q api.HistoryQuery, send func(api.Record) error) error {
+	addStream(r, api.GetHistory, func(_ context.Context, q api.HistoryQuery, send func(api.Record) error) error {
 		return sendHistory(q, d.Manager().History, send)
 	})
-	stream(r, api.GetLogs, d.ReadLog)
-	reply(r, api.GetOutput, func(_ context.Context, q api.OutputQuery) ([]string, error) {
+	addStream(r, api.GetLogs, d.ReadLog)
+	addReply(r, api.GetOutput, func(_ context.Context, q api.OutputQuery) ([]string, error) {
 		return append([]string{}, d.LastOutput(q.Path, q.Op)...), nil
 	})
-	reply(r, api.GetWhy, func(_ context.Context, q api.PathQuery) (api.Explanation, error) { return d.Explain(q.Path) })
-	reply(r, api.GetPicture, func(context.Context, api.None) (api.Picture, error) {
+	addReply(r, api.GetWhy, func(_ context.Context, q api.PathQuery) (api.Explanation, error) {
+		return d.Explain(q.Path)
+	})
+	addReply(r, api.GetPicture, func(context.Context, api.None) (api.Picture, error) {
 		return m.shared.pictures.Of(d.Name, d.Manager().App), nil
 	})
-	reply(r, api.GetExternals, func(context.Context, api.None) ([]api.External, error) { return d.Externals(), nil })
-	reply(r, api.GetUsage, d.usage)
-	reply(r, api.GetStarted, d.started)
-	reply(r, api.GetResult, d.result)
-	stream(r, api.GetAttend, d.attach)
-	d.consoleRoutes(r)
-	d.backupRoutes(r)
-	m.operatingRoutes(r, d)
-	d.planRoutes(r)
+	addReply(r, api.GetExternals, func(context.Context, api.None) ([]api.External, error) { return d.Externals(), nil })
+	addReply(r, api.GetUsage, d.handleUsage)
+	addReply(r, api.GetStarted, d.handleStarted)
+	addReply(r, api.GetResult, d.handleResult)
+	addStream(r, api.GetAttend, d.handleAttend)
+	d.addConsoleRoutes(r)
+	d.addBackupRoutes(r)
+	m.addMaintenanceRoutes(r, d)
+	d.addPlanRoutes(r)
 
-	accept(r, api.PostOperation, d.operate)
-	accept(r, api.PostFault, d.inject)
-	accept(r, api.PostDrift, func(ctx context.Context, q api.DriftRequest) error {
+	addAction(r, api.PostOperation, d.handleOperation)
+	addAction(r, api.PostFault, d.handleFault)
+	addAction(r, api.PostDrift, func(ctx context.Context, q api.DriftRequest) error {
 		if err := checkDrift(ctx, d.Current().Record, q); err != nil {
 			return err
 		}
 		return d.ResolveDrift(ctx, q)
 	})
-	reply(r, api.PostLostHost, func(ctx context.Context, q api.LostHostRequest) (api.LostHost, error) {
-		return giveUp(ctx, d.Running, q)
+	addReply(r, api.PostLostHost, func(ctx context.Context, q api.LostHostRequest) (api.LostHost, error) {
+		return giveUpHost(ctx, d.Running, q)
 	})
-	reply(r, api.PostLetters, d.Brokers().Letters)
-	accept(r, api.PostApplication, d.join)
-	stream(r, api.PostBroker, d.switchBroker)
-	stream(r, api.PostDown, d.down)
-	accept(r, api.PostLeave, func(ctx context.Context, _ api.None) error {
+	addReply(r, api.PostLetters, d.Brokers().Letters)
+	addAction(r, api.PostApplication, d.handleJoin)
+	addStream(r, api.PostBroker, d.handleBrokerSwitch)
+	addStream(r, api.PostDown, d.handleDown)
+	addAction(r, api.PostLeave, func(ctx context.Context, _ api.None) error {
 		d.RequestLeave()
 		<-ctx.Done()
 		return nil
 	})
 	if m.onTCP {
-		m.networkRoutes(r, d)
+		m.addTCPRoutes(r, d)
 	}
 	return r
 }
 
 // readStatus returns the status of an application, with the version and the socket of this manager.
-func (m managerServer) status(d managed) api.Status {
+func (m managerServer) readStatus(d managedApp) api.Status {
 	st := d.Status()
 	st.API = api.Version
 	st.Version = m.program.Version
-	st.Background = m.background
-	st.Committed, st.Built = Committed(), built()
+	st.Background = m.isBackground
+	st.Committed, st.Built = Committed(), buildTime()
 	st.Socket, _ = d.Current().Socket() // the manager recreates the socket if its path is unreadable
 
 	return st
 }
 
 // addRecordRoutes adds the routes that managers and gateways answer in the same way, from the deployment's record.
-func recordRoutes(r router, find func() (deployment.View, error)) {
-	reply(r, api.GetApplications, with(find, func(ctx context.Context, view deployment.View, _ api.None) (
+func addRecordRoutes(r router, find func() (deployment.View, error)) {
+	addReply(r, api.GetApplications, withFound(find, func(ctx context.Context, view deployment.View, _ api.None) (
 		list []api.Application, _ error,
 	) {
 		for _, a := range view.Current().Applications() {
@@ -211,7 +215,7 @@ func recordRoutes(r router, find func() (deployment.View, error)) {
 		return list, nil
 	}))
 
-	reply(r, api.GetReleases, with(find, func(ctx context.Context, view deployment.View, _ api.None) (
+	addReply(r, api.GetReleases, withFound(find, func(ctx context.Context, view deployment.View, _ api.None) (
 		[]api.Release, error,
 	) {
 		app, err := view.App(ctx)
@@ -221,24 +225,24 @@ func recordRoutes(r router, find func() (deployment.View, error)) {
 		return view.ReleaseStore().Describe(app)
 	}))
 
-	reply(r, api.GetDrifts, with(find, func(
+	addReply(r, api.GetDrifts, withFound(find, func(
 		ctx context.Context, view deployment.View, _ api.None,
 	) ([]api.Drift, error) {
 		list, err := view.Drifts(ctx)
 		return append([]api.Drift{}, list...), err
 	}))
 
-	stream(r, api.PostShell, func(ctx context.Context, q api.ShellRequest, send func(api.ShellOutput) error) error {
+	addStream(r, api.PostShell, func(ctx context.Context, q api.ShellRequest, send func(api.ShellOutput) error) error {
 		view, err := find()
 		if err != nil {
 			return err
 		}
-		return shell(ctx, view.Current(), q, send)
+		return runShell(ctx, view.Current(), q, send)
 	})
 }
 
 // withFound returns a handler that calls find, and passes the deployment that was found to answer.
-func with[D, Q, V any](
+func withFound[D, Q, V any](
 	find func() (D, error), answer func(context.Context, D, Q) (V, error),
 ) func(context.Context, Q) (V, error) {
 	return func(ctx context.Context, q Q) (none V, err error) {
@@ -270,13 +274,13 @@ func sendHistory(
 }
 
 // handleUsage answers api.GetUsage with the resource usage that the agents measure.
-func (d managed) usage(ctx context.Context, _ api.None) (api.Usage, error) {
+func (d managedApp) handleUsage(ctx context.Context, _ api.None) (api.Usage, error) {
 	return d.Manager().Usage(ctx, d.Name), nil
 }
 
 // handleStarted answers api.GetStarted: it waits until all instances are started. The result is false if the deployment
 // is stuck.
-func (d managed) started(ctx context.Context, _ api.None) (bool, error) {
+func (d managedApp) handleStarted(ctx context.Context, _ api.None) (bool, error) {
 	err := d.Started(ctx)
 	d.Manager().WriteReports() // the client reads the reports next
 	if errors.Is(err, api.ErrStuck) {
@@ -288,7 +292,7 @@ func (d managed) started(ctx context.Context, _ api.None) (bool, error) {
 
 // handleResult answers api.GetResult: it waits for the state changes that a command requested, and returns the requests
 // that are still unfulfilled. With q.Now, it does not wait.
-func (d managed) result(ctx context.Context, q api.ResultQuery) ([]string, error) {
+func (d managedApp) handleResult(ctx context.Context, q api.ResultQuery) ([]string, error) {
 	found, err := d.Manager().History(store.Query{App: d.Name, Operation: q.Operation, Limit: math.MaxInt})
 	if err != nil {
 		return nil, err
@@ -312,7 +316,7 @@ func (d managed) result(ctx context.Context, q api.ResultQuery) ([]string, error
 
 // handleAttend answers api.GetAttend: it registers the client as attached until the client disconnects or the
 // application is removed. The value sent says whether the client is the first one.
-func (d managed) attach(ctx context.Context, _ api.None, send func(bool) error) error {
+func (d managedApp) handleAttend(ctx context.Context, _ api.None, send func(bool) error) error {
 	first, detach := d.Attach()
 	defer detach()
 	if err := send(first); err != nil {
@@ -328,7 +332,7 @@ func (d managed) attach(ctx context.Context, _ api.None, send func(bool) error) 
 }
 
 // handleOperation answers api.PostOperation: it checks the operation, executes it and logs it as an action.
-func (d managed) operate(ctx context.Context, q api.OperationRequest) error {
+func (d managedApp) handleOperation(ctx context.Context, q api.OperationRequest) error {
 	op, err := checkOperation(ctx, d.Current().Record, q)
 	if err != nil {
 		return err
@@ -337,7 +341,7 @@ func (d managed) operate(ctx context.Context, q api.OperationRequest) error {
 }
 
 // handleFault answers api.PostFault: it checks the fault, injects it and logs it as an action.
-func (d managed) inject(ctx context.Context, q api.FaultRequest) error {
+func (d managedApp) handleFault(ctx context.Context, q api.FaultRequest) error {
 	f, err := checkFault(ctx, d.Current().Record, q)
 	if err != nil {
 		return err
@@ -347,13 +351,13 @@ func (d managed) inject(ctx context.Context, q api.FaultRequest) error {
 
 // handleJoin answers api.PostApplication: it adds an application to the deployment, either from uploaded files or from
 // a folder on the manager's host.
-func (d managed) join(ctx context.Context, q api.JoinRequest) error {
+func (d managedApp) handleJoin(ctx context.Context, q api.JoinRequest) error {
 	if (q.Files == "") == (q.Source == "") {
 		return api.ErrBadRequest.Errorf("add an application: give either source or files")
 	}
 
 	if q.Files != "" {
-		dir, err := d.uploaded(ctx, q.Files, true)
+		dir, err := d.uploadedFolder(ctx, q.Files, true)
 		if err != nil {
 			return err
 		}
@@ -372,7 +376,7 @@ func (d managed) join(ctx context.Context, q api.JoinRequest) error {
 }
 
 // handleBrokerSwitch answers api.PostBroker: it moves the deployment to another broker.
-func (d managed) switchBroker(ctx context.Context, q api.BrokerRequest, send func(api.Report) error) error {
+func (d managedApp) handleBrokerSwitch(ctx context.Context, q api.BrokerRequest, send func(api.Report) error) error {
 	choice := brokers.Choice(q.Broker)
 	return d.Audit(ctx, "use the broker "+string(choice.Redacted()), func() error {
 		// The switch continues if the client disconnects.
@@ -382,7 +386,7 @@ func (d managed) switchBroker(ctx context.Context, q api.BrokerRequest, send fun
 }
 
 // handleDown answers api.PostDown: it checks the confirmation and removes the application.
-func (d managed) down(ctx context.Context, _ api.None, send func(api.Report) error) error {
+func (d managedApp) handleDown(ctx context.Context, _ api.None, send func(api.Report) error) error {
 	if err := checkRemoval(ctx, d.Running, false); err != nil {
 		return err
 	}

@@ -18,10 +18,10 @@ import (
 )
 
 // addMaintenanceRoutes adds the routes for health checks, metrics and backups of the manager.
-func (m managerServer) operatingRoutes(r router, d managed) {
-	reply(r, api.GetHealth, d.health)
-	reply(r, api.GetMetrics, m.metrics)
-	stream(r, api.GetBackup, d.backup)
+func (m managerServer) addMaintenanceRoutes(r router, d managedApp) {
+	addReply(r, api.GetHealth, d.handleHealth)
+	addReply(r, api.GetMetrics, m.handleMetrics)
+	addStream(r, api.GetBackup, d.handleBackup)
 }
 
 // healthTimeout is how long the event loop may take to handle an event.
@@ -29,7 +29,7 @@ const healthTimeout = 3 * time.Second
 
 // handleHealth answers api.GetHealth. An error names the part that does not work but gives no reason, because the route
 // needs no token.
-func (d managed) health(ctx context.Context, _ api.None) (api.Health, error) {
+func (d managedApp) handleHealth(ctx context.Context, _ api.None) (api.Health, error) {
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
 
@@ -45,7 +45,7 @@ func (d managed) health(ctx context.Context, _ api.None) (api.Health, error) {
 		return unhealthy("store", "the store of the manager does not work")
 	}
 
-	if !brokerWorks(d.Manager().Bus().State()) {
+	if !isBrokerReady(d.Manager().Bus().State()) {
 		return unhealthy("broker", "the broker of the manager does not work")
 	}
 
@@ -53,11 +53,11 @@ func (d managed) health(ctx context.Context, _ api.None) (api.Health, error) {
 }
 
 // isBrokerReady reports whether the broker is connected and accepts messages.
-func brokerWorks(s bus.State) bool { return s.Status == bus.Ready && s.Blocked == "" }
+func isBrokerReady(s bus.State) bool { return s.Status == bus.Ready && s.Blocked == "" }
 
 // metricsWriter collects metrics in the Prometheus text format 0.0.4, which requires all lines of one metric to be
 // adjacent. The tests read the output with expfmt, the Prometheus parser.
-type exposition struct {
+type metricsWriter struct {
 	names []string
 	// the lines of each metric in names
 	texts [][]byte
@@ -67,7 +67,7 @@ var escapeLabel = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
 // addSample adds a sample of a metric. A name that ends with _total is a counter, and any other name is a gauge. labels
 // alternates between names and values.
-func (e *exposition) add(name, help string, value float64, labels ...string) {
+func (e *metricsWriter) addSample(name, help string, value float64, labels ...string) {
 	at := slices.Index(e.names, name)
 	if at < 0 {
 		kind := "gauge"
@@ -93,8 +93,8 @@ func (e *exposition) add(name, help string, value float64, labels ...string) {
 	e.texts[at] = fmt.Appendf(e.texts[at], "roboconf_%s %s\n", name, strconv.FormatFloat(value, 'f', -1, 64))
 }
 
-func oneIf(holds bool) float64 {
-	if holds {
+func oneIf(condition bool) float64 {
+	if condition {
 		return 1
 	}
 	return 0
@@ -102,11 +102,11 @@ func oneIf(holds bool) float64 {
 
 // handleMetrics answers api.GetMetrics with the metrics of the manager and of all its applications. A token that is
 // limited to one application gets only the metrics of that application.
-func (m managerServer) metrics(ctx context.Context, _ api.None) (api.Bytes, error) {
-	var e exposition
+func (m managerServer) handleMetrics(ctx context.Context, _ api.None) (api.Bytes, error) {
+	var e metricsWriter
 	grant, _ := api.GrantOf(ctx)
-	for _, app := range m.first.Manager().Apps() {
-		if d, err := m.first.Of(app.Name); err == nil && (grant.Application == "" || grant.Application == app.Name) {
+	for _, app := range m.firstApp.Manager().Apps() {
+		if d, err := m.firstApp.Of(app.Name); err == nil && (grant.Application == "" || grant.Application == app.Name) {
 			e.addInstances(app)
 			e.addActivity(app)
 			e.addCosts(app.Name, d.RecentCosts(ctx))
@@ -121,7 +121,7 @@ func (m managerServer) metrics(ctx context.Context, _ api.None) (api.Bytes, erro
 }
 
 // addInstances adds the metrics that count the instances and agents of an application by state.
-func (e *exposition) addInstances(app api.App) {
+func (e *metricsWriter) addInstances(app api.App) {
 	var connected, unreachable, unknown, failed float64
 	for _, st := range app.Statuses {
 		failed += oneIf(st.Failure != nil)
@@ -139,62 +139,63 @@ func (e *exposition) addInstances(app api.App) {
 
 	counts, _ := app.Info()
 	for _, state := range lifecycle.States() {
-		e.add("instances", "Instances by their last known state, machines included.", float64(counts[state]),
+		e.addSample("instances", "Instances by their last known state, machines included.", float64(counts[state]),
 			"application", app.Name, "state", strings.ToLower(state.String()))
 	}
 
-	e.add("failed_instances", "Instances that have a failure.", failed, "application", app.Name)
+	e.addSample("failed_instances", "Instances that have a failure.", failed, "application", app.Name)
 	const help = "Agents by the state of their connection."
-	e.add("agents", help, connected, "application", app.Name, "state", "connected")
-	e.add("agents", help, unreachable, "application", app.Name, "state", "unreachable")
-	e.add("agents", help, unknown, "application", app.Name, "state", "unknown")
+	e.addSample("agents", help, connected, "application", app.Name, "state", "connected")
+	e.addSample("agents", help, unreachable, "application", app.Name, "state", "unreachable")
+	e.addSample("agents", help, unknown, "application", app.Name, "state", "unknown")
 }
 
 // addActivity adds the metrics about the rollouts, alarms and rules of an application.
-func (e *exposition) addActivity(app api.App) {
+func (e *metricsWriter) addActivity(app api.App) {
 	r := app.Rollout
-	of := []string{"application", app.Name}
+	labels := []string{"application", app.Name}
 	for _, state := range []manager.RolloutState{
 		manager.RolloutRunning, manager.RolloutStalled, manager.RolloutPaused,
 		manager.RolloutDone, manager.RolloutAborted,
 	} {
-		e.add("rollout_state", "1 for the state of the last rollout.", oneIf(r.State == state),
+		e.addSample("rollout_state", "1 for the state of the last rollout.", oneIf(r.State == state),
 			"application", app.Name, "state", string(state))
 	}
 
-	e.add("rollout_steps", "Steps of the last rollout.", float64(r.Steps), of...)
-	e.add("rollout_steps_done", "Steps of the last rollout that are done.", float64(r.Done), of...)
-	e.add("rollouts_total", "Rollouts that began.", float64(r.ID), of...)
-	e.add("alarms", "Alarms whose cause lasts.", float64(len(app.Automation.Alarms)), of...)
-	e.add("rules_frozen", "1 while the rules are frozen.", oneIf(app.Automation.Frozen), of...)
+	e.addSample("rollout_steps", "Steps of the last rollout.", float64(r.Steps), labels...)
+	e.addSample("rollout_steps_done", "Steps of the last rollout that are done.", float64(r.Done), labels...)
+	e.addSample("rollouts_total", "Rollouts that began.", float64(r.ID), labels...)
+	e.addSample("alarms", "Alarms whose cause lasts.", float64(len(app.Automation.Alarms)), labels...)
+	e.addSample("rules_frozen", "1 while the rules are frozen.", oneIf(app.Automation.Frozen), labels...)
 }
 
 // addCosts adds the metrics about the monthly cost of an application's machines.
-func (e *exposition) addCosts(app string, b price.Bill) {
+func (e *metricsWriter) addCosts(app string, b price.Bill) {
 	if b.Currency != "" {
-		e.add("monthly_cost", "What the existing machines cost, as far as prices are known.", b.Month,
+		e.addSample("monthly_cost", "What the existing machines cost, as far as prices are known.", b.Month,
 			"application", app, "currency", b.Currency)
 	}
 
 	if len(b.Lines) > 0 {
-		e.add("unpriced_parts", "Parts of machines that have no price.", float64(b.Unknown), "application", app)
+		e.addSample("unpriced_parts", "Parts of machines that have no price.", float64(b.Unknown), "application", app)
 	}
 }
 
 // addManager adds the metrics about the manager's process, broker and store.
-func (e *exposition) addManager(m managerServer) {
-	running := m.first.Manager()
-	events := m.first.Feed()
+func (e *metricsWriter) addManager(m managerServer) {
+	running := m.firstApp.Manager()
+	events := m.firstApp.Feed()
 	broker := running.Bus().State()
-	e.add("build_info", "Always 1, with the version of the manager.", 1, "version", m.program.Version)
-	e.add("broker_up", "1 while the broker accepts the messages of the manager.", oneIf(brokerWorks(broker)))
-	e.add("broker_unconfirmed_messages", "Messages that the broker has not confirmed.", float64(broker.Outbox))
-	e.add("events_total", "Events for clients since the start of the manager.",
+	e.addSample("build_info", "Always 1, with the version of the manager.", 1, "version", m.program.Version)
+	e.addSample("broker_up", "1 while the broker accepts the messages of the manager.", oneIf(isBrokerReady(broker)))
+	e.addSample("broker_unconfirmed_messages", "Messages that the broker has not confirmed.", float64(broker.Outbox))
+	e.addSample("events_total", "Events for clients since the start of the manager.",
 		float64(events.Revision()-events.First()))
-	e.add("event_loop_queue_length", "Messages and requests that wait for the event loop.", float64(running.Queued()))
+	e.addSample("event_loop_queue_length",
+		"Messages and requests that wait for the event loop.", float64(running.Queued()))
 
 	if size, err := running.StoreSize(); err == nil { // otherwise the manager is not healthy
-		e.add("store_bytes", "Size of the database.", float64(size))
+		e.addSample("store_bytes", "Size of the database.", float64(size))
 	}
 
 	// The difference between the first two samples is the amount that runtime/debug.SetMemoryLimit limits.
@@ -205,6 +206,7 @@ func (e *exposition) addManager(m managerServer) {
 	}
 
 	metrics.Read(read)
-	e.add("memory_bytes", "Memory that the Go runtime holds.", float64(read[0].Value.Uint64()-read[1].Value.Uint64()))
-	e.add("goroutines", "Goroutines of the manager.", float64(read[2].Value.Uint64()))
+	e.addSample("memory_bytes", "Memory that the Go runtime holds.",
+		float64(read[0].Value.Uint64()-read[1].Value.Uint64()))
+	e.addSample("goroutines", "Goroutines of the manager.", float64(read[2].Value.Uint64()))
 }

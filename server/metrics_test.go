@@ -102,7 +102,7 @@ func TestTokenOfOneApplicationGetsNothingOfOthers(t *testing.T) {
 		}
 
 		grant.Role = api.Admin
-		err = managed{Running: d.owner.Running}.backup(api.WithGrant(t.Context(), grant), api.None{}, nil)
+		err = managedApp{Running: d.owner.Running}.handleBackup(api.WithGrant(t.Context(), grant), api.None{}, nil)
 		if !errors.Is(err, api.ErrForbidden) {
 			t.Errorf("its backup: %v", err)
 		}
@@ -111,8 +111,8 @@ func TestTokenOfOneApplicationGetsNothingOfOthers(t *testing.T) {
 
 func TestLabelsStayText(t *testing.T) {
 	const name = "a\"} 2\nb\\"
-	var e exposition
-	e.add("alarms", "Help.", 1, "application", name)
+	var e metricsWriter
+	e.addSample("alarms", "Help.", 1, "application", name)
 	if got := samplesOf(t, string(slices.Concat(e.texts...))); len(got) != 1 || got["alarms "+name] != 1 {
 		t.Errorf("got %v", got)
 	}

@@ -31,7 +31,7 @@ func (d team) upload(dir string) string {
 	near, far := net.Pipe()
 	defer near.Close()
 
-	go serveOne(far, Handler(d.owner.Running, "test"))
+	go serveHTTP2(far, Handler(d.owner.Running, "test"))
 	digest, err := (&client.Client{Transport: client.Over(near)}).SendFiles(context.Background(), os.DirFS(dir))
 	d.owner.Must(err)
 
@@ -40,7 +40,7 @@ func (d team) upload(dir string) string {
 
 // trustingAuthors lets authors run recipes on the fake platform, whose machines share the host of the manager.
 func (d team) trustingAuthors() team {
-	_, err := d.owner.gateway().trust(d.t.Context(), api.None{})
+	_, err := d.owner.gateway().handleTrust(d.t.Context(), api.None{})
 	d.owner.Must(err)
 	return d
 }

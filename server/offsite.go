@@ -22,8 +22,8 @@ import (
 type backupFinder func(context.Context) (deployment.Handle, error)
 
 // addRoutes adds the routes that list and fetch data backups, and the route that gives access to them.
-func (find backupFinder) routes(r router) {
-	reply(r, api.PostBackupList, func(ctx context.Context, q api.BackupRequest) ([]api.DataBackup, error) {
+func (find backupFinder) addRoutes(r router) {
+	addReply(r, api.PostBackupList, func(ctx context.Context, q api.BackupRequest) ([]api.DataBackup, error) {
 		f, err := find(ctx)
 		if err != nil {
 			return nil, err
@@ -31,7 +31,7 @@ func (find backupFinder) routes(r router) {
 		return f.Data().ListBackups(ctx, q.Key)
 	})
 
-	reply(r, api.PostBackupAccess, func(ctx context.Context, q api.BackupAccessRequest) (api.BackupAccess, error) {
+	addReply(r, api.PostBackupAccess, func(ctx context.Context, q api.BackupAccessRequest) (api.BackupAccess, error) {
 		f, err := find(ctx)
 		if err != nil {
 			return api.BackupAccess{}, err
@@ -39,7 +39,7 @@ func (find backupFinder) routes(r router) {
 		return f.Data().UpdateAccess(ctx, q)
 	})
 
-	stream(r, api.PostBackupFetch, func(
+	addStream(r, api.PostBackupFetch, func(
 		ctx context.Context, q api.BackupRequest, send func(api.BackupChunk) error,
 	) error {
 		f, err := find(ctx)
@@ -56,16 +56,16 @@ func (find backupFinder) routes(r router) {
 
 // addBackupRoutes adds the manager's routes for data backups. A token that is limited to one application cannot read
 // backups.
-func (d managed) backupRoutes(r router) {
+func (d managedApp) addBackupRoutes(r router) {
 	backupFinder(func(ctx context.Context) (f deployment.Handle, _ error) {
 		if grant, _ := api.GrantOf(ctx); grant.Application != "" {
 			return f, api.ErrForbidden.Errorf(
 				"a backup has all applications and tokens, and this token is for one application")
 		}
 		return d.Current(), nil
-	}).routes(r)
+	}).addRoutes(r)
 
-	stream(r, api.PostBackupRun, func(ctx context.Context, _ api.None, send func(api.Report) error) error {
+	addStream(r, api.PostBackupRun, func(ctx context.Context, _ api.None, send func(api.Report) error) error {
 		return d.Audit(ctx, "back up the data", func() error {
 			// If sending fails, ctx is canceled too.
 			return d.BackUpData(ctx, func(text i18n.Text) { _ = send(api.Report{Text: text}) })
@@ -74,31 +74,31 @@ func (d managed) backupRoutes(r router) {
 }
 
 // addBackupRoutes adds the gateway's routes for data backups.
-func (g *Gateway) backupRoutes(r router) {
-	backupFinder(g.withSettings).routes(r)
-	forward(r, g, api.PostBackupRun, nil)
-	stream(r, api.PostBackupRestore, g.restoreData)
+func (g *Gateway) addBackupRoutes(r router) {
+	backupFinder(g.deploymentWithFileSettings).addRoutes(r)
+	addForward(r, g, api.PostBackupRun, nil)
+	addStream(r, api.PostBackupRestore, g.handleDataRestore)
 }
 
 // deploymentWithFileSettings returns the existing deployment, or the planned one if none exists. Its target settings
 // are taken from the client's files.
-func (g *Gateway) withSettings(ctx context.Context) (deployment.Handle, error) {
-	f, err := g.find()
+func (g *Gateway) deploymentWithFileSettings(ctx context.Context) (deployment.Handle, error) {
+	f, err := g.findDeployment()
 	if errors.Is(err, api.ErrNoDeployment) {
-		return g.planned(ctx)
+		return g.plannedDeployment(ctx)
 	} else if err != nil || f.Environment == "" {
 		return f, err
 	}
 
-	e, _, err := g.environment()
+	e, _, err := g.readEnvironment()
 	f.Target = e.Target
 	return f, err
 }
 
 // handleDataRestore answers api.PostBackupRestore: it replaces the application's data with a backup. If the application
 // is deployed or has volumes, it requires a confirmation; a deployed application is undeployed first.
-func (g *Gateway) restoreData(ctx context.Context, q api.DataRestoreRequest, send func(api.Report) error) error {
-	f, err := g.withSettings(ctx)
+func (g *Gateway) handleDataRestore(ctx context.Context, q api.DataRestoreRequest, send func(api.Report) error) error {
+	f, err := g.deploymentWithFileSettings(ctx)
 	if err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func (g *Gateway) restoreData(ctx context.Context, q api.DataRestoreRequest, sen
 	var o offsite.RestoreOptions
 	o.ID = q.ID
 	o.Progress = func(text i18n.Text) { _ = send(api.Report{Text: text}) } // The client may have disconnected.
-	if deployed, absent := g.find(); absent == nil {
+	if deployed, findErr := g.findDeployment(); findErr == nil {
 		o.Undeploy = func(ctx context.Context) error { return g.undeployForRestore(ctx, deployed, o.Progress) }
 	}
 
@@ -145,7 +145,7 @@ func confirmRestore(ctx context.Context, name string) error {
 func (g *Gateway) undeployForRestore(ctx context.Context, f deployment.Handle, progress func(i18n.Text)) error {
 	ctx, cancel := context.WithTimeout(ctx, max(removal.Timeout(f.Environment), 5*time.Minute))
 	defer cancel()
-	if _, err := g.start(ctx, g.launchFor(f), progress); err != nil {
+	if _, err := g.ensureManager(ctx, g.existingLaunchConfig(f), progress); err != nil {
 		return err
 	}
 

@@ -18,35 +18,37 @@ import (
 func (g *Gateway) Open(
 	ctx context.Context, q api.ManagerRequest, progress func(i18n.Text),
 ) (*deployment.Running, error) {
-	l, err := g.launchOf(q)
+	l, err := g.launchConfigFor(q)
 	if err != nil {
 		return nil, err
 	}
-	return g.Program.Open(ctx, l.options(g.Program, progress))
+	return g.Program.Open(ctx, l.deploymentOptions(g.Program, progress))
 }
 
 // Open starts the broker and the manager of a deployment in this process, and serves the API on the deployment's
 // socket.
 func (p Program) Open(ctx context.Context, o deployment.Options) (*deployment.Running, error) {
-	return p.open(ctx, o, false)
+	return p.openDeployment(ctx, o, false)
 }
 
 // openDeployment implements Open. background is set if the process runs only the manager.
-func (p Program) open(ctx context.Context, o deployment.Options, background bool) (*deployment.Running, error) {
+func (p Program) openDeployment(
+	ctx context.Context, o deployment.Options, background bool,
+) (*deployment.Running, error) {
 	daemon.HideInheritedFiles() // agents outlive this process
-	built()                     // read it now, before another version replaces the file
-	o.Listen = p.listener(o.Log, background)
+	buildTime()                 // read it now, before another version replaces the file
+	o.Listen = p.listenFunc(o.Log, background)
 	return deployment.Open(ctx, o)
 }
 
 // Listen serves the API of a deployment on its socket; see deployment.Options.
 func (p Program) Listen(d *deployment.Running) (deployment.Listener, error) {
-	return p.listener(nil, false)(d)
+	return p.listenFunc(nil, false)(d)
 }
 
 // listenFunc returns the function for deployment.Options.Listen. That function opens the manager's socket, and reopens
 // the TCP port of the previous manager.
-func (p Program) listener(log *slog.Logger, background bool) func(*deployment.Running) (deployment.Listener, error) {
+func (p Program) listenFunc(log *slog.Logger, background bool) func(*deployment.Running) (deployment.Listener, error) {
 	return func(d *deployment.Running) (deployment.Listener, error) {
 		at, err := d.Current().MakeSocket()
 		if err != nil {
@@ -54,13 +56,13 @@ func (p Program) listener(log *slog.Logger, background bool) func(*deployment.Ru
 		}
 
 		log := cmp.Or(log, slog.New(slog.DiscardHandler))
-		m := managerServer{first: d, program: p, background: background}.withSite(log)
-		l, err := listen(at, m)
+		m := managerServer{firstApp: d, program: p, isBackground: background}.withSite(log)
+		l, err := listenUnix(at, m)
 		if err == nil {
 			m.site.resume()
 		}
 
-		return &socket{listener: l, site: m.site, d: d, log: log}, err
+		return &managerListener{socketServer: l, site: m.site, running: d, log: log}, err
 	}
 }
 
@@ -88,32 +90,32 @@ func (p Program) Serve(ctx context.Context, o deployment.Options) (f deployment.
 }
 
 // managerListener is the deployment.Listener of a manager. It combines the unix socket with the TCP site.
-type socket struct {
-	*listener
-	site   *lazySite
-	d      *deployment.Running
-	log    *slog.Logger
-	closed sync.Once
+type managerListener struct {
+	*socketServer
+	site      *lazySite
+	running   *deployment.Running
+	log       *slog.Logger
+	closeOnce sync.Once
 }
 
 // Connected reports whether a client is connected to the socket or to the TCP port. It is also true while a port is
 // configured and the first application exists. That keeps the manager running, because clients with tokens cannot start
 // one.
-func (s *socket) Connected() bool {
-	site, err := s.site.get()
+func (s *managerListener) Connected() bool {
+	site, err := s.site.getOrOpen()
 	if err == nil && site.Listening().Listen != "" {
-		if _, there := s.d.Manager().App(s.d.Current().Stored.Name); there {
+		if _, there := s.running.Manager().App(s.running.Current().Stored.Name); there {
 			return true
 		}
 	}
-	return s.listener.Connected() || (err == nil && site.Connected())
+	return s.socketServer.Connected() || (err == nil && site.Connected())
 }
 
 // Restore reopens the TCP port if it should be open, and recreates the socket if its file was deleted or replaced.
-func (s *socket) Restore() {
+func (s *managerListener) Restore() {
 	s.site.resume()
 
-	f := s.d.Current()
+	f := s.running.Current()
 	at, _ := f.Socket() // an unreadable path is replaced too
 	if _, err := os.Stat(f.Dir); err != nil || s.ListensAt(at) {
 		return
@@ -129,11 +131,11 @@ func (s *socket) Restore() {
 }
 
 // Close stops serving on the socket and on the TCP port, and removes the socket. It may be called more than once.
-func (s *socket) Close() {
-	s.closed.Do(func() {
-		s.listener.Close()
+func (s *managerListener) Close() {
+	s.closeOnce.Do(func() {
+		s.socketServer.Close()
 		s.site.close()
-		if err := s.d.Current().RemoveSocket(); err != nil {
+		if err := s.running.Current().RemoveSocket(); err != nil {
 			s.log.Warn("remove the control socket", "error", err)
 		}
 	})

@@ -14,19 +14,19 @@ var errOtherPush = errors.New("another push is in progress")
 
 // startReleaseWhenFree calls StartRelease, and first waits for any other push that is in progress. It returns the
 // release number. Canceling ctx stops the wait, but not a release that has already started.
-func (d managed) startInTurn(
+func (d managedApp) startReleaseWhenFree(
 	ctx context.Context,
 	w release.Wanted,
 	approval api.Approval,
 	send func(api.ApplyPart),
-	agree func(deployment.Plan) error,
+	approve func(deployment.Plan) error,
 ) (int, error) {
 	for {
 		var other i18n.Text
 
 		number, err := d.StartRelease(context.WithoutCancel(ctx), w, func(c deployment.Plan) error {
 			if !c.WaitsForOtherPush() {
-				return agree(c)
+				return approve(c)
 			}
 
 			// A missing confirmation is reported immediately. Other objections may disappear when the other push

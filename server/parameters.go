@@ -14,7 +14,7 @@ import (
 )
 
 // maxRequestSize limits the size of a request's parameters, in bytes.
-const longestRequest = 16 << 20 // enough to list the maximum number of files of an application
+const maxRequestSize = 16 << 20 // enough to list the maximum number of files of an application
 
 // readParameters decodes the parameters of a request into the struct that into points to. They are in the URL query for
 // a GET and for a request whose body is a stream, and otherwise in the JSON body.
@@ -25,7 +25,7 @@ func readParameters(w http.ResponseWriter, req *http.Request, into any) error {
 	}
 
 	if streams || req.Method == http.MethodGet {
-		return fromQuery(req.URL.Query(), into)
+		return decodeQuery(req.URL.Query(), into)
 	}
 	if req.URL.RawQuery != "" {
 		return i18n.Errorf("read the parameters of %s: put them in the body, as a JSON object", req.URL.Path)
@@ -34,7 +34,7 @@ func readParameters(w http.ResponseWriter, req *http.Request, into any) error {
 		return nil
 	}
 
-	in := json.NewDecoder(http.MaxBytesReader(w, req.Body, longestRequest))
+	in := json.NewDecoder(http.MaxBytesReader(w, req.Body, maxRequestSize))
 	in.DisallowUnknownFields() // a parameter of a newer client must not be ignored
 	if err := in.Decode(into); err != nil {
 		if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok { // its message uses Go type names
@@ -48,10 +48,10 @@ func readParameters(w http.ResponseWriter, req *http.Request, into any) error {
 }
 
 // decodeQuery sets the fields of a struct from a URL query. The parameters are matched by the fields' JSON names.
-func fromQuery(query url.Values, into any) error {
+func decodeQuery(query url.Values, into any) error {
 	v := reflect.ValueOf(into).Elem()
 	for name, values := range query {
-		field := fieldOf(v, name)
+		field := fieldByJSONName(v, name)
 		if !field.IsValid() {
 			return i18n.Errorf("read the parameters: there is no parameter %q", name)
 		}
@@ -80,7 +80,7 @@ func fromQuery(query url.Values, into any) error {
 }
 
 // fieldByJSONName returns the field of a struct with the given JSON name, or the zero Value if there is none.
-func fieldOf(v reflect.Value, name string) reflect.Value {
+func fieldByJSONName(v reflect.Value, name string) reflect.Value {
 	for _, f := range reflect.VisibleFields(v.Type()) {
 		if tag, _, _ := strings.Cut(f.Tag.Get("json"), ","); tag == name && tag != "" && tag != "-" {
 			return v.FieldByIndex(f.Index)

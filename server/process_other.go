@@ -5,4 +5,4 @@ package server
 import "syscall"
 
 // backgroundProcAttr is nil on this system, so the process exits when its terminal is closed.
-var background *syscall.SysProcAttr
+var backgroundProcAttr *syscall.SysProcAttr

@@ -5,4 +5,4 @@ package server
 import "syscall"
 
 // backgroundProcAttr gives a process its own session, so that neither Ctrl-C nor closing the terminal affects it.
-var background = &syscall.SysProcAttr{Setsid: true}
+var backgroundProcAttr = &syscall.SysProcAttr{Setsid: true}

@@ -12,33 +12,33 @@ import (
 
 // legacyRejectingListener is a listener that tells clients of version 8edc737, which do not speak HTTP, that they
 // cannot use this server.
-type released struct{ *net.UnixListener }
+type legacyRejectingListener struct{ *net.UnixListener }
 
 // Accept returns the next connection, wrapped so that it detects such a client.
-func (l released) Accept() (net.Conn, error) {
+func (l legacyRejectingListener) Accept() (net.Conn, error) {
 	conn, err := l.AcceptUnix()
 	if err != nil {
 		return nil, err
 	}
-	return &firstByte{UnixConn: conn}, nil
+	return &legacyRejectingConn{UnixConn: conn}, nil
 }
 
 // legacyRejectingConn recognizes a client of the protocol before HTTP by its first byte, which is "{".
-type firstByte struct {
+type legacyRejectingConn struct {
 	*net.UnixConn
-	read bool
+	hasRead bool
 }
 
 // Read reads from the connection. If the first byte shows an old client, Read sends it an error and returns io.EOF.
-func (c *firstByte) Read(p []byte) (int, error) {
+func (c *legacyRejectingConn) Read(p []byte) (int, error) {
 	n, err := c.UnixConn.Read(p)
-	if n > 0 && !c.read && p[0] == '{' {
+	if n > 0 && !c.hasRead && p[0] == '{' {
 		const refusal = "a newer version of roboconf manages the deployment; use that one"
 		_ = json.NewEncoder(c.UnixConn).Encode(map[string]any{"end": true, "error": refusal})
 		return 0, io.EOF
 	}
 
-	c.read = c.read || n > 0
+	c.hasRead = c.hasRead || n > 0
 	return n, err
 }
 

@@ -34,18 +34,18 @@ type router map[string]http.HandlerFunc
 
 // addStream adds a route whose response may have several values. answer calls send for each value, from any goroutine.
 // Its context carries the api.Caller, and is canceled when the client disconnects or the server closes.
-func stream[Q, V any](
+func addStream[Q, V any](
 	r router, route api.Route[Q, V], answer func(ctx context.Context, q Q, send func(V) error) error,
 ) {
 	r[route.String()] = func(w http.ResponseWriter, req *http.Request) {
-		out := newResponse(w, req)
-		out.media = route.Media
-		out.lines = route.Traits&api.Stream != 0
-		defer out.end()
+		out := newResponseWriter(w, req)
+		out.mediaType = route.Media
+		out.isStream = route.Traits&api.Stream != 0
+		defer out.finish()
 
 		var q Q
 		if err := readParameters(w, req, &q); err != nil {
-			out.fail(api.ErrBadRequest.Errorf("%w", err))
+			out.writeError(api.ErrBadRequest.Errorf("%w", err))
 			return
 		}
 
@@ -53,7 +53,7 @@ func stream[Q, V any](
 			out.enableDuplex()
 		}
 
-		if abandoned(req) {
+		if isAbandoned(req) {
 			return
 		}
 
@@ -65,14 +65,14 @@ func stream[Q, V any](
 		}
 
 		if err != nil {
-			out.fail(err)
+			out.writeError(err)
 		}
 	}
 }
 
 // addReply adds a route whose response has exactly one value.
-func reply[Q, V any](r router, route api.Route[Q, V], answer func(context.Context, Q) (V, error)) {
-	stream(r, route, func(ctx context.Context, q Q, send func(V) error) error {
+func addReply[Q, V any](r router, route api.Route[Q, V], answer func(context.Context, Q) (V, error)) {
+	addStream(r, route, func(ctx context.Context, q Q, send func(V) error) error {
 		value, err := answer(ctx, q)
 		if err != nil {
 			return err
@@ -82,8 +82,8 @@ func reply[Q, V any](r router, route api.Route[Q, V], answer func(context.Contex
 }
 
 // addAction adds a route whose response has no values.
-func accept[Q any](r router, route api.Route[Q, api.None], do func(context.Context, Q) error) {
-	stream(r, route, func(ctx context.Context, q Q, _ func(api.None) error) error { return do(ctx, q) })
+func addAction[Q any](r router, route api.Route[Q, api.None], do func(context.Context, Q) error) {
+	addStream(r, route, func(ctx context.Context, q Q, _ func(api.None) error) error { return do(ctx, q) })
 }
 
 // ServeHTTP calls the handler for the request's method and path, or responds with an error if there is none.
@@ -101,17 +101,17 @@ func (r router) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		}
 	}
 
-	newResponse(w, req).fail(refusal.Errorf("there is no request %s %s", req.Method, req.URL.Path))
+	newResponseWriter(w, req).writeError(refusal.Errorf("there is no request %s %s", req.Method, req.URL.Path))
 }
 
 // failWith returns a handler that always responds with err.
 func failWith(err error) http.HandlerFunc {
-	return func(w http.ResponseWriter, req *http.Request) { newResponse(w, req).fail(err) }
+	return func(w http.ResponseWriter, req *http.Request) { newResponseWriter(w, req).writeError(err) }
 }
 
 // toAPIError converts an error to an api.Error with the matching code. An error that has no specific code becomes
 // api.ErrRefused.
-func errorOf(err error) *api.Error {
+func toAPIError(err error) *api.Error {
 	kind, coded := errors.AsType[*api.Error](err)
 	needed, untrusted := errors.AsType[*trust.Needed](err)
 	missing, noInstance := errors.AsType[*manager.NoInstanceError](err)
@@ -136,42 +136,47 @@ func errorOf(err error) *api.Error {
 }
 
 // responseWriter writes the values of one response. It is safe for concurrent use.
-type response struct {
+type responseWriter struct {
 	w       http.ResponseWriter
 	req     *http.Request
 	control *http.ResponseController
 	// hasWriteTimeout is set for requests that change something, because a client that does not read must not block the
 	// change. Other clients may pause for any length of time.
-	limited bool
-	media   string // the content type of api.Bytes values
-	lines   bool   // the response may have several values
+	hasWriteTimeout bool
+	mediaType       string // the content type of api.Bytes values
+	isStream        bool   // the response may have several values
 
-	mu           sync.Mutex
-	begun, ended bool
+	mu                      sync.Mutex
+	headerWritten, finished bool
 }
 
-func newResponse(w http.ResponseWriter, req *http.Request) *response {
-	return &response{w: w, req: req, control: http.NewResponseController(w), limited: req.Method != http.MethodGet}
+func newResponseWriter(w http.ResponseWriter, req *http.Request) *responseWriter {
+	return &responseWriter{
+		w:               w,
+		req:             req,
+		control:         http.NewResponseController(w),
+		hasWriteTimeout: req.Method != http.MethodGet,
+	}
 }
 
 // enableDuplex lets the handler write the response while it reads the request body. With HTTP/1 the connection cannot
 // be reused afterwards: if the body ends after the handler returns, net/http's response.finishRequest starts a
 // background read, and conn.serve then panics with "invalid concurrent Body.Read call" and drops the next request.
-func (s *response) enableDuplex() {
-	s.limited = false // the output of a program waits for its reader
+func (s *responseWriter) enableDuplex() {
+	s.hasWriteTimeout = false // the output of a program waits for its reader
 	if s.req.ProtoMajor == 1 {
 		_ = s.control.EnableFullDuplex() // only a writer without a connection does not support this
 		s.w.Header().Set("Connection", "close")
 	}
 }
 
-func (s *response) send(value any) error { return s.write(http.StatusOK, value) }
+func (s *responseWriter) send(value any) error { return s.writeValue(http.StatusOK, value) }
 
 // writeValue writes a value as one line of JSON, or unchanged if it is api.Bytes. status is only used for the first
 // value of the response.
-func (s *response) write(status int, value any) error {
+func (s *responseWriter) writeValue(status int, value any) error {
 	if part, raw := value.(api.Bytes); raw {
-		return s.writeBytes(status, s.media, part)
+		return s.writeBytes(status, s.mediaType, part)
 	}
 
 	marshal := json.Marshal
@@ -187,7 +192,7 @@ func (s *response) write(status int, value any) error {
 	}
 
 	media := "application/x-ndjson" // scripts that use the socket expect this type
-	if _, onTCP := api.GrantOf(s.req.Context()); onTCP && (!s.lines || status != http.StatusOK) {
+	if _, onTCP := api.GrantOf(s.req.Context()); onTCP && (!s.isStream || status != http.StatusOK) {
 		media = "application/json" // generated clients only decode this type
 	}
 
@@ -195,21 +200,21 @@ func (s *response) write(status int, value any) error {
 }
 
 // writeBytes writes and flushes one part of the response. The first call also writes the status and the content type.
-func (s *response) writeBytes(status int, media string, text []byte) error {
+func (s *responseWriter) writeBytes(status int, media string, text []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if s.ended {
+	if s.finished {
 		return io.ErrClosedPipe
 	}
 
-	if !s.begun {
-		s.begun = true
+	if !s.headerWritten {
+		s.headerWritten = true
 		s.w.Header().Set("Content-Type", media)
 		s.w.WriteHeader(status)
 	}
 
-	if s.limited {
+	if s.hasWriteTimeout {
 		_ = s.control.SetWriteDeadline(time.Now().Add(ioTimeout)) // the write reports a closed connection
 		// The deadline would also apply to the end of the response, which net/http writes after the handler.
 		defer func() { _ = s.control.SetWriteDeadline(time.Time{}) }()
@@ -224,9 +229,9 @@ func (s *response) writeBytes(status int, media string, text []byte) error {
 
 // writeError writes an error as the last value of the response. If part of a document has already been sent, it aborts
 // the response instead.
-func (s *response) fail(err error) {
+func (s *responseWriter) writeError(err error) {
 	s.mu.Lock()
-	partial := s.begun && s.media != ""
+	partial := s.headerWritten && s.mediaType != ""
 	s.mu.Unlock()
 
 	if partial {
@@ -234,15 +239,15 @@ func (s *response) fail(err error) {
 		panic(http.ErrAbortHandler)
 	}
 
-	e := errorOf(err)
+	e := toAPIError(err)
 	e.SetHeaders(s.w.Header())
-	_ = s.write(statusFor(s.req, e), console.Translate(s.req, e)) // the client may have disconnected
+	_ = s.writeValue(statusFor(s.req, e), console.Translate(s.req, e)) // the client may have disconnected
 }
 
 // finish makes all later writes fail. An http.ResponseWriter must not be used after its handler has returned, but work
 // that continues without its client may still report progress.
-func (s *response) end() {
+func (s *responseWriter) finish() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.ended = true
+	s.finished = true
 }

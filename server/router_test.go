@@ -63,7 +63,7 @@ func serve(t testing.TB) string {
 
 	path := filepath.Join(dir, "s")
 	routes := router{}
-	stream(routes, testRoute[query, int]("GET /v1/count"), func(
+	addStream(routes, testRoute[query, int]("GET /v1/count"), func(
 		_ context.Context, q query, send func(int) error,
 	) error {
 		for i := range q.N {
@@ -80,13 +80,13 @@ func serve(t testing.TB) string {
 	})
 
 	echo := func(_ context.Context, q query) (query, error) { return q, nil }
-	reply(routes, testRoute[query, query]("GET /v1/echo"), echo)
-	reply(routes, testRoute[query, query]("POST /v1/echo"), echo)
+	addReply(routes, testRoute[query, query]("GET /v1/echo"), echo)
+	addReply(routes, testRoute[query, query]("POST /v1/echo"), echo)
 	unread := testRoute[api.Contents, api.None]("POST /v1/unread")
-	accept(routes, unread, func(context.Context, api.Contents) error { return nil })
+	addAction(routes, unread, func(context.Context, api.Contents) error { return nil })
 
 	wait := testRoute[api.None, string]("POST /v1/wait")
-	stream(routes, wait, func(ctx context.Context, _ api.None, send func(string) error) error {
+	addStream(routes, wait, func(ctx context.Context, _ api.None, send func(string) error) error {
 		if err := send("waiting"); err != nil {
 			return err
 		}
@@ -94,7 +94,7 @@ func serve(t testing.TB) string {
 		return nil
 	})
 
-	s, err := listen(path, routes)
+	s, err := listenUnix(path, routes)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -220,13 +220,13 @@ func TestCloseEndsResponses(t *testing.T) {
 
 	routes := router{}
 	begun := make(chan struct{})
-	accept(routes, testRoute[api.None, api.None]("POST /v1/wait"), func(ctx context.Context, _ api.None) error {
+	addAction(routes, testRoute[api.None, api.None]("POST /v1/wait"), func(ctx context.Context, _ api.None) error {
 		close(begun)
 		<-ctx.Done()
 		return nil
 	})
 
-	s, err := listen(path, routes)
+	s, err := listenUnix(path, routes)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -242,7 +242,7 @@ func TestCloseEndsResponses(t *testing.T) {
 
 func TestSocketsOfTheDead(t *testing.T) {
 	path := serve(t)
-	if _, err := listen(path, router{}); err == nil || !strings.Contains(err.Error(), "another program listens") {
+	if _, err := listenUnix(path, router{}); err == nil || !strings.Contains(err.Error(), "another program listens") {
 		t.Errorf("a second server: %v", err)
 	}
 
@@ -261,7 +261,7 @@ func TestSocketsOfTheDead(t *testing.T) {
 		t.Errorf("calling the dead: %v", err)
 	}
 
-	s, err := listen(dead, router{})
+	s, err := listenUnix(dead, router{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -315,7 +315,7 @@ func TestValuesFromOtherGoroutines(t *testing.T) {
 	const workers = 8
 	var late func(int) error
 	r := router{}
-	stream(r, testRoute[api.None, int]("GET /n"), func(_ context.Context, _ api.None, send func(int) error) error {
+	addStream(r, testRoute[api.None, int]("GET /n"), func(_ context.Context, _ api.None, send func(int) error) error {
 		var work sync.WaitGroup
 		for range workers {
 			work.Go(func() { _ = send(1) }) // the body shows an error
@@ -339,7 +339,7 @@ func TestDocumentsArriveAsTheyAreOrFail(t *testing.T) {
 
 	routes := router{}
 	route.Media = "text/plain"
-	stream(routes, route, func(_ context.Context, q query, send func(api.Bytes) error) (err error) {
+	addStream(routes, route, func(_ context.Context, q query, send func(api.Bytes) error) (err error) {
 		for range q.N {
 			err = send(api.Bytes(text))
 		}
@@ -354,7 +354,7 @@ func TestDocumentsArriveAsTheyAreOrFail(t *testing.T) {
 	near, far := net.Pipe()
 	defer near.Close()
 
-	go serveOne(far, routes)
+	go serveHTTP2(far, routes)
 	c := &client.Client{Transport: client.Over(near)}
 	for want, q := range map[error]query{nil: {N: 2}, api.ErrBlocked: {Yes: true}, api.ErrEnded: {N: 1, Yes: true}} {
 		var got strings.Builder

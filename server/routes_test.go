@@ -25,10 +25,10 @@ func TestServersAnswerTheRoutesOfTheTable(t *testing.T) {
 		}{
 			{
 				"manager",
-				managerServer{first: d.Running}.withSite(nil).routes(managed{Running: d.Running}),
+				managerServer{firstApp: d.Running}.withSite(nil).newRouter(managedApp{Running: d.Running}),
 				api.GatewayOnly,
 			},
-			{"gateway", d.gateway().routes(), api.ManagerOnly},
+			{"gateway", d.gateway().newRouter(), api.ManagerOnly},
 		} {
 			var want []string
 			for _, e := range api.Routes() {

@@ -14,18 +14,18 @@ import (
 )
 
 // secretRevisionsVersion is the first api.Version whose managers detect that secrets have changed.
-const revisionsVersion = 8
+const secretRevisionsVersion = 8
 
 // ownerFinder returns the application that owns the secrets and permissions of a request. The application need not be
 // deployed.
 type ownerFinder func() (deployment.Owner, error)
 
 // findOwner is the ownerFinder of a manager.
-func (d managed) owner() (deployment.Owner, error) { return d.Current().Owner(), nil }
+func (d managedApp) findOwner() (deployment.Owner, error) { return d.Current().Owner(), nil }
 
 // findOwner is the ownerFinder of a gateway. If nothing is deployed, it identifies the application by its folder.
-func (g *Gateway) owner() (deployment.Owner, error) {
-	f, err := g.find()
+func (g *Gateway) findOwner() (deployment.Owner, error) {
+	f, err := g.findDeployment()
 	if !errors.Is(err, api.ErrNoDeployment) {
 		return f.Owner(), err
 	}
@@ -36,26 +36,26 @@ func (g *Gateway) owner() (deployment.Owner, error) {
 
 // addRoutes adds the routes for shared secrets, for the application's own secrets, and for the permissions of its
 // files.
-func (find ownerFinder) routes(r router) {
+func (find ownerFinder) addRoutes(r router) {
 	shared := scopeFinder(func() (secret.Scope, error) {
 		store, err := secret.Own(os.Getenv)
 		return secret.Scope{Own: store}, err
 	})
 
-	reply(r, api.GetSecrets, shared.list)
-	accept(r, api.PostSecret, shared.set)
-	accept(r, api.PostSecretRemoval, shared.remove)
+	addReply(r, api.GetSecrets, shared.listSecrets)
+	addAction(r, api.PostSecret, shared.setSecret)
+	addAction(r, api.PostSecretRemoval, shared.removeSecrets)
 
 	own := scopeFinder(func() (secret.Scope, error) {
 		o, err := find()
 		return o.Secrets(), err
 	})
 
-	reply(r, api.GetOwnSecrets, own.list)
-	accept(r, api.PostOwnSecret, own.set)
-	accept(r, api.PostOwnSecretRemoval, own.remove)
+	addReply(r, api.GetOwnSecrets, own.listSecrets)
+	addAction(r, api.PostOwnSecret, own.setSecret)
+	addAction(r, api.PostOwnSecretRemoval, own.removeSecrets)
 
-	accept(r, api.PostAllowed, func(_ context.Context, q api.AllowRequest) error {
+	addAction(r, api.PostAllowed, func(_ context.Context, q api.AllowRequest) error {
 		o, err := find()
 		if err != nil {
 			return err
@@ -63,7 +63,7 @@ func (find ownerFinder) routes(r router) {
 		return o.Trust().AllowThere(o.Source, q.Uses, time.Now())
 	})
 
-	reply(r, api.PostAllowedRemoval, func(context.Context, api.None) (existed bool, err error) {
+	addReply(r, api.PostAllowedRemoval, func(context.Context, api.None) (existed bool, err error) {
 		o, err := find()
 		if err == nil {
 			err = o.Trust().RemoveThere(o.Source)
@@ -81,7 +81,7 @@ func (find ownerFinder) routes(r router) {
 type scopeFinder func() (secret.Scope, error)
 
 // listSecrets returns the names of the secrets in the scope.
-func (find scopeFinder) list(context.Context, api.None) ([]string, error) {
+func (find scopeFinder) listSecrets(context.Context, api.None) ([]string, error) {
 	scope, err := find()
 	if err != nil {
 		return nil, err
@@ -92,7 +92,7 @@ func (find scopeFinder) list(context.Context, api.None) ([]string, error) {
 }
 
 // setSecret stores the body of the request as the value of a secret. It rejects an empty value.
-func (find scopeFinder) set(_ context.Context, q api.SecretRequest) error {
+func (find scopeFinder) setSecret(_ context.Context, q api.SecretRequest) error {
 	scope, err := find()
 	if err != nil {
 		return err
@@ -111,7 +111,7 @@ func (find scopeFinder) set(_ context.Context, q api.SecretRequest) error {
 }
 
 // removeSecrets removes the named secrets, and stops at the first error.
-func (find scopeFinder) remove(_ context.Context, q api.NamesRequest) error {
+func (find scopeFinder) removeSecrets(_ context.Context, q api.NamesRequest) error {
 	scope, err := find()
 	for _, name := range q.Names {
 		if err == nil {

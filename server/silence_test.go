@@ -61,7 +61,7 @@ func TestResponseMayBeSilentBeforeItsEnd(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			routes := router{}
 			route := testRoute[api.None, any](method + " /v1/it")
-			stream(routes, route, func(_ context.Context, _ api.None, send func(any) error) error {
+			addStream(routes, route, func(_ context.Context, _ api.None, send func(any) error) error {
 				for n := range 2 {
 					if err := send(n); err != nil {
 						return err
@@ -83,7 +83,7 @@ func TestOnlyChangesGiveUpOnAReaderThatPauses(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			routes := router{}
 			route := testRoute[api.None, any](method + " /v1/it")
-			stream(routes, route, func(_ context.Context, _ api.None, send func(any) error) (err error) {
+			addStream(routes, route, func(_ context.Context, _ api.None, send func(any) error) (err error) {
 				for n := 0; n < 100 && err == nil; n++ {
 					err = send(strings.Repeat("x", 1000))
 				}
@@ -125,7 +125,7 @@ func TestAbandonedRequestIsNotExecuted(t *testing.T) {
 
 		routes := router{}
 		executed := false
-		accept(routes, api.PostLeave, func(context.Context, api.None) error {
+		addAction(routes, api.PostLeave, func(context.Context, api.None) error {
 			executed = true
 			return nil
 		})
@@ -141,7 +141,7 @@ func TestAbandonedRequestIsNotExecuted(t *testing.T) {
 
 func TestEveryRefusalHasAnErrorLine(t *testing.T) {
 	routes := router{}
-	accept(routes, testRoute[query, api.None]("POST /v1/it"), func(context.Context, query) error { return nil })
+	addAction(routes, testRoute[query, api.None]("POST /v1/it"), func(context.Context, query) error { return nil })
 	for line, want := range map[string]int{
 		"GET /v1/it": 405, "GET /v1/other": 404, "GET /v2/it": 404, "POST /v1/it?n=1": 400,
 	} {
@@ -157,9 +157,9 @@ func TestEveryRefusalHasAnErrorLine(t *testing.T) {
 func TestMoveAfterTheSocketWasDeleted(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "s")
 	routes := router{}
-	accept(routes, api.GetPing, func(context.Context, api.None) error { return nil })
+	addAction(routes, api.GetPing, func(context.Context, api.None) error { return nil })
 
-	s, err := listen(path, routes)
+	s, err := listenUnix(path, routes)
 	if err != nil {
 		t.Fatal(err)
 	}

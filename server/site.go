@@ -11,23 +11,23 @@ import (
 )
 
 // siteHandlers returns the handlers that the manager serves on TCP.
-func (m managerServer) handlers(guard *web.Guard) web.Handlers {
+func (m managerServer) siteHandlers(guard *web.Guard) web.Handlers {
 	return web.Handlers{
-		API: m.network(),
+		API: m.tcpHandler(),
 
 		Console:   console.Handler(),
 		Translate: console.Translate,
 
-		Historical: Historical(m.first, guard),
+		Historical: Historical(m.firstApp, guard),
 	}
 }
 
 // withSite returns a copy of the server with a new site and new shared views. The site does not listen yet.
 func (m managerServer) withSite(log *slog.Logger) managerServer {
 	m.site = &lazySite{}
-	m.shared = &shared{}
+	m.shared = &sharedViews{}
 	m.site.open = func() (*web.Site, error) {
-		return web.Open(filepath.Join(m.first.Current().Dir, "web"), log, m.handlers)
+		return web.Open(filepath.Join(m.firstApp.Current().Dir, "web"), log, m.siteHandlers)
 	}
 
 	return m
@@ -42,7 +42,7 @@ type lazySite struct {
 }
 
 // getOrOpen returns the site, and tries to open it if it is not open yet.
-func (l *lazySite) get() (_ *web.Site, err error) {
+func (l *lazySite) getOrOpen() (_ *web.Site, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -55,7 +55,7 @@ func (l *lazySite) get() (_ *web.Site, err error) {
 
 // resume makes the site listen where the previous manager did.
 func (l *lazySite) resume() {
-	if site, err := l.get(); err == nil { // otherwise the site's routes report the error
+	if site, err := l.getOrOpen(); err == nil { // otherwise the site's routes report the error
 		site.Resume()
 	}
 }

@@ -10,7 +10,7 @@ import (
 // authorizeOperation returns an error unless the caller has the role that an operation needs, which for some operations
 // is higher than the role of the route. It also returns the operation; for a command that is run with a token, By is
 // set to the caller's name.
-func authorize(ctx context.Context, q api.OperationRequest, op manager.Op) (manager.Op, error) {
+func authorizeOperation(ctx context.Context, q api.OperationRequest, op manager.Op) (manager.Op, error) {
 	role := api.Operator
 	switch typed := op.(type) {
 	case manager.Delete, manager.DeleteTemplate, manager.RemoveTarget,

@@ -17,39 +17,45 @@ import (
 )
 
 // siteAPI answers the requests about a manager's site: tokens, links, the port, the audit log and tunnels.
-type siteRequest struct {
+type siteAPI struct {
 	*web.Site
-	app managed
+	app managedApp
 }
 
 // addSiteRoutes adds the routes for tokens, links, sessions and the TCP port. If the site cannot be opened, these
 // routes respond with that error.
-func (m managerServer) siteRoutes(r router, d managed) {
-	site, err := m.site.get()
-	s := siteRequest{site, d}
-	own := router{}
-	reply(own, api.PostSession, func(ctx context.Context, q api.LoginRequest) (api.Credential, error) {
+func (m managerServer) addSiteRoutes(r router, d managedApp) {
+	site, err := m.site.getOrOpen()
+	s := siteAPI{site, d}
+	routes := router{}
+	addReply(routes, api.PostSession, func(ctx context.Context, q api.LoginRequest) (api.Credential, error) {
 		return s.Login(ctx, q.Secret)
 	})
-	reply(own, api.GetSession, func(ctx context.Context, _ api.None) (api.Grant, error) { return grantOf(ctx), nil })
-	accept(own, api.PostSessionRemoval, func(ctx context.Context, _ api.None) error {
+	addReply(routes, api.GetSession, func(ctx context.Context, _ api.None) (api.Grant, error) {
+		return grantOf(ctx), nil
+	})
+	addAction(routes, api.PostSessionRemoval, func(ctx context.Context, _ api.None) error {
 		return s.Tokens.Logout(grantOf(ctx))
 	})
-	reply(own, api.PostLink, s.addLink)
-	reply(own, api.GetTokens, func(context.Context, api.None) ([]api.Token, error) { return s.Tokens.List(), nil })
-	reply(own, api.PostToken, s.addToken)
+	addReply(routes, api.PostLink, s.handleAddLink)
+	addReply(routes, api.GetTokens, func(context.Context, api.None) ([]api.Token, error) {
+		return s.Tokens.List(), nil
+	})
+	addReply(routes, api.PostToken, s.handleAddToken)
 
-	accept(own, api.PostTokenRemoval, func(ctx context.Context, q api.NamesRequest) error {
+	addAction(routes, api.PostTokenRemoval, func(ctx context.Context, q api.NamesRequest) error {
 		action := "remove the token " + strings.Join(q.Names, ", ")
 		return d.Audit(ctx, action, func() error { return s.Tokens.Remove(q.Names...) })
 	})
 
-	reply(own, api.GetListen, func(context.Context, api.None) (api.Listening, error) { return s.Listening(), nil })
-	reply(own, api.PostListen, s.listen)
-	stream(own, api.GetAudit, s.audit)
-	stream(own, api.PostTunnel, s.tunnel)
+	addReply(routes, api.GetListen, func(context.Context, api.None) (api.Listening, error) {
+		return s.Listening(), nil
+	})
+	addReply(routes, api.PostListen, s.handleListen)
+	addStream(routes, api.GetAudit, s.handleAudit)
+	addStream(routes, api.PostTunnel, s.handleTunnel)
 
-	for route, handler := range own {
+	for route, handler := range routes {
 		r[route] = handler
 		if err != nil {
 			r[route] = failWith(err)
@@ -72,7 +78,7 @@ func grantOf(ctx context.Context) api.Grant {
 }
 
 // handleAddLink answers api.PostLink with a new link that logs a browser in.
-func (s siteRequest) addLink(ctx context.Context, q api.LinkRequest) (api.Credential, error) {
+func (s siteAPI) handleAddLink(ctx context.Context, q api.LinkRequest) (api.Credential, error) {
 	if err := api.Require(ctx, q.Role); err != nil && slices.Contains(api.Roles(), q.Role) {
 		return api.Credential{}, err
 	}
@@ -97,7 +103,7 @@ func (s siteRequest) addLink(ctx context.Context, q api.LinkRequest) (api.Creden
 }
 
 // handleAddToken answers api.PostToken with a new token, and logs that as an action.
-func (s siteRequest) addToken(ctx context.Context, q api.TokenRequest) (c api.Credential, err error) {
+func (s siteAPI) handleAddToken(ctx context.Context, q api.TokenRequest) (c api.Credential, err error) {
 	life, err := scalar.Duration(cmp.Or(q.Expires, "30d"))
 	g := api.Grant{Name: q.Name, Role: q.Role, Expires: time.Now().Add(life)}
 	switch {
@@ -127,7 +133,7 @@ func (s siteRequest) addToken(ctx context.Context, q api.TokenRequest) (c api.Cr
 
 // withAddress adds the manager's address and certificate fingerprint to a credential. It opens the TCP port if
 // necessary.
-func (s siteRequest) withAddress(c api.Credential) (api.Credential, error) {
+func (s siteAPI) withAddress(c api.Credential) (api.Credential, error) {
 	l, err := s.EnsureListening()
 	c.Address = l.Address
 	c.Fingerprint = l.Fingerprint
@@ -135,7 +141,7 @@ func (s siteRequest) withAddress(c api.Credential) (api.Credential, error) {
 }
 
 // handleListen answers api.PostListen: it changes where the manager listens on TCP.
-func (s siteRequest) listen(ctx context.Context, q api.ListenSettings) (l api.Listening, err error) {
+func (s siteAPI) handleListen(ctx context.Context, q api.ListenSettings) (l api.Listening, err error) {
 	err = s.app.Audit(ctx, "listen on "+cmp.Or(q.Listen, "no port"), func() (err error) {
 		l, err = s.Listen(q)
 		return err
@@ -144,7 +150,7 @@ func (s siteRequest) listen(ctx context.Context, q api.ListenSettings) (l api.Li
 }
 
 // handleAudit answers api.GetAudit with the records of the audit log.
-func (s siteRequest) audit(_ context.Context, _ api.None, send func(api.AuditRecord) error) error {
+func (s siteAPI) handleAudit(_ context.Context, _ api.None, send func(api.AuditRecord) error) error {
 	list, err := s.Audit()
 	for i := 0; i < len(list) && err == nil; i++ {
 		err = send(list[i])
@@ -154,7 +160,7 @@ func (s siteRequest) audit(_ context.Context, _ api.None, send func(api.AuditRec
 
 // handleTunnel answers api.PostTunnel: it serves one browser connection through the request and its response. The
 // browser's requests go through the same checks as requests on the TCP port.
-func (s siteRequest) tunnel(ctx context.Context, q api.TunnelRequest, send func(api.TunnelPart) error) error {
+func (s siteAPI) handleTunnel(ctx context.Context, q api.TunnelRequest, send func(api.TunnelPart) error) error {
 	if err := send(api.TunnelPart{}); err != nil {
 		return err
 	}

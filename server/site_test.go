@@ -23,8 +23,11 @@ type team struct {
 
 func newTeam(t *testing.T) team {
 	d := started(t, ordinary)
-	m := managerServer{first: d.Running, program: Program{Options: d.Options}}.withSite(slog.New(slog.DiscardHandler))
-	site, err := m.site.get()
+	m := managerServer{
+		firstApp: d.Running,
+		program:  Program{Options: d.Options},
+	}.withSite(slog.New(slog.DiscardHandler))
+	site, err := m.site.getOrOpen()
 	d.Must(err)
 	d.script = newScript(t, m)
 

@@ -89,7 +89,7 @@ func TestUpOfEarlierVersionIsFound(t *testing.T) { // it listens at a socket tha
 	d := prepare(t, onThisHost).deep()
 	d.Open()
 	shared := filepath.Join(os.TempDir(), fmt.Sprintf("roboconf-%d", os.Getuid()), d.Domain+".sock")
-	l, err := listen(shared, Handler(d.Running, "test"))
+	l, err := listenUnix(shared, Handler(d.Running, "test"))
 	d.Must(err)
 	defer l.Close()
 
@@ -159,7 +159,7 @@ func TestPlanOfADeploymentThatDisappears(t *testing.T) {
 		t.Errorf("the plan is %+v, %v", p, err)
 	}
 
-	if _, err := status(soon(t), f, api.None{}); !errors.Is(err, api.ErrNoDeployment) || !f.Vanished(soon(t), err) {
+	if _, err := readStatus(soon(t), f, api.None{}); !errors.Is(err, api.ErrNoDeployment) || !f.Vanished(soon(t), err) {
 		t.Errorf("without its lock: %v", err)
 	}
 }

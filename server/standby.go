@@ -24,14 +24,14 @@ func (s *Standby) Start(program Program) {
 		earlier.Release()
 	}
 
-	time.AfterFunc(standbyTimeout, func() { s.dismiss(p) })
+	time.AfterFunc(standbyTimeout, func() { s.releaseIfUnused(p) })
 }
 
 // Take hands the process over to the caller. It returns nil if there is none.
 func (s *Standby) Take() *Process { return s.process.Swap(nil) }
 
 // releaseIfUnused lets the process p exit, unless it has been taken or replaced.
-func (s *Standby) dismiss(p *Process) {
+func (s *Standby) releaseIfUnused(p *Process) {
 	if s.process.CompareAndSwap(p, nil) {
 		p.Release()
 	}

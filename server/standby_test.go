@@ -23,7 +23,7 @@ func TestTheManagerThatWaits(t *testing.T) {
 
 	start()
 	taken := s.Take()
-	s.dismiss(taken)
+	s.releaseIfUnused(taken)
 	if _, err := io.WriteString(taken.in, "go on\n"); err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +38,7 @@ func TestTheManagerThatWaits(t *testing.T) {
 		t.Error("a manager that was replaced still waits")
 	}
 
-	s.dismiss(idle)
+	s.releaseIfUnused(idle)
 	if _, err := io.WriteString(idle.in, "x"); err == nil || s.Take() != nil {
 		t.Error("a manager that nobody took still waits")
 	}

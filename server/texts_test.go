@@ -35,7 +35,7 @@ func TestTextsPassManagerAndGateway(t *testing.T) {
 	}
 
 	const other = "0123456789abcdef"
-	wantValue(t, i18n.FromError(d.applyDigest(other)), errorOf(errorOf(made.Is(other))).Message)
+	wantValue(t, i18n.FromError(d.applyDigest(other)), toAPIError(toAPIError(made.Is(other))).Message)
 }
 
 func TestScriptsGetTextsOnlyOnRequest(t *testing.T) {
@@ -44,7 +44,7 @@ func TestScriptsGetTextsOnlyOnRequest(t *testing.T) {
 	d := running(t)
 	addMachine(t, d.Source, "more")
 
-	s := newScript(t, d.gateway().routes())
+	s := newScript(t, d.gateway().newRouter())
 	for _, request := range []string{"GET /v1/plan", "GET /v1/why?path=/none"} {
 		if a := s.send(request); strings.Contains(a.lines[0], `"texts":`) {
 			t.Errorf("%s", a)
@@ -62,7 +62,7 @@ func TestReportWithAndWithoutTexts(t *testing.T) {
 
 	r := router{}
 	sent := api.Report{Text: i18n.Textf("not undeployed cleanly: %s", "/vm/db"), Unclean: i18n.Raw("/vm/db")}
-	reply(r, api.PostDown, func(context.Context, api.None) (api.Report, error) { return sent, nil })
+	addReply(r, api.PostDown, func(context.Context, api.None) (api.Report, error) { return sent, nil })
 	for texts, want := range map[bool]api.Report{
 		true:  sent,
 		false: {Text: i18n.Raw(sent.Text.String()), Unclean: sent.Unclean},

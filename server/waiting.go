@@ -10,17 +10,19 @@ import (
 )
 
 // waitingInterval is how often a client is told what the machines of an environment are waiting for.
-const waitingEvery = time.Second
+const waitingInterval = time.Second
 
 // reportWaitingMachines periodically sends what the machines of an environment are waiting for, until stop is called.
 // Until then, the caller must use lockedSend instead of send.
-func (d managed) sendWaiting(ctx context.Context, send func(api.ApplyPart)) (shared func(api.ApplyPart), stop func()) {
+func (d managedApp) reportWaitingMachines(
+	ctx context.Context, send func(api.ApplyPart),
+) (lockedSend func(api.ApplyPart), stop func()) {
 	if d.Environment == "" {
 		return send, func() {}
 	}
 
 	var mu sync.Mutex
-	shared = func(part api.ApplyPart) {
+	lockedSend = func(part api.ApplyPart) {
 		mu.Lock()
 		defer mu.Unlock()
 		send(part)
@@ -29,16 +31,16 @@ func (d managed) sendWaiting(ctx context.Context, send func(api.ApplyPart)) (sha
 	ctx, cancel := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	work.Go(func() {
-		for waited := false; retry.Sleep(ctx, waitingEvery) == nil; {
+		for waited := false; retry.Sleep(ctx, waitingInterval) == nil; {
 			w := d.Waiting()
 			if len(w.Machines) > 0 || waited {
-				shared(api.ApplyPart{Waiting: &w})
+				lockedSend(api.ApplyPart{Waiting: &w})
 			}
 			waited = len(w.Machines) > 0
 		}
 	})
 
-	return shared, func() {
+	return lockedSend, func() {
 		cancel()
 		work.Wait()
 	}

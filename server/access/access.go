@@ -31,15 +31,15 @@ const (
 )
 
 // secretKind says whether a secret is a token, a link or a session. It is also part of the secret's text.
-type kind string
+type secretKind string
 
 const (
-	token   kind = "token"
-	link    kind = "link"
-	session kind = "session"
+	kindToken   secretKind = "token"
+	kindLink    secretKind = "link"
+	kindSession secretKind = "session"
 )
 
-func (k kind) prefix() string { return "rbc_" + string(k) + "_" }
+func (k secretKind) prefix() string { return "rbc_" + string(k) + "_" }
 
 // Store holds the secrets of one deployment. It is safe for concurrent use.
 type Store struct {
@@ -52,13 +52,13 @@ type Store struct {
 
 // hashSecret returns the SHA-256 hash of a secret. It needs neither a salt nor a slow function, because a secret has
 // 130 random bits.
-func hash(secret string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(secret))) }
+func hashSecret(secret string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(secret))) }
 
 // IsTokenName reports whether name is valid for a token. Users have names such as ada@laptop, which are not valid, so a
 // token is never mistaken for a user.
-func IsTokenName(name string) bool { return tokenName().MatchString(name) }
+func IsTokenName(name string) bool { return tokenNamePattern().MatchString(name) }
 
-var tokenName = sync.OnceValue(func() *regexp.Regexp {
+var tokenNamePattern = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^[\pL\pN][\pL\pM\pN._-]{0,63}$`)
 })
 
@@ -72,15 +72,15 @@ func (s *Store) AddToken(g api.Grant) (api.Credential, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	kept := s.without(func(e entry) bool { return e.Name == g.Name && e.expired() })
+	kept := s.entriesExcept(func(e entry) bool { return e.Name == g.Name && e.isExpired() })
 	switch {
 	case slices.ContainsFunc(kept, func(e entry) bool { return e.Name == g.Name }):
 		return api.Credential{}, i18n.Errorf("there is a token %s already: remove it, or choose another name", g.Name)
-	case count(kept, func(e entry) bool { return e.Kind == token }) >= maxTokens:
+	case countEntries(kept, func(e entry) bool { return e.Kind == kindToken }) >= maxTokens:
 		return api.Credential{}, i18n.Errorf("there are %d tokens already: remove one", maxTokens)
 	}
 
-	return s.add(kept, token, g)
+	return s.addSecret(kept, kindToken, g)
 }
 
 // AddLink creates a one-time login link. If the grant has a hash, the secret that it came from must still exist. The
@@ -89,11 +89,11 @@ func (s *Store) AddLink(g api.Grant) (api.Credential, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if _, found := s.find(g.Hash); g.Hash != "" && !found {
+	if _, found := s.findByHash(g.Hash); g.Hash != "" && !found {
 		return api.Credential{}, api.ErrUnauthorized
 	}
 
-	return s.add(s.entries, link, g)
+	return s.addSecret(s.entries, kindLink, g)
 }
 
 // Login starts a session with a token or a link. A link cannot be used again.
@@ -101,17 +101,18 @@ func (s *Store) Login(secret string) (api.Credential, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	from, err := s.check(secret)
+	from, err := s.validEntry(secret)
 	if err != nil {
 		return api.Credential{}, err
 	}
 
-	return s.add(s.without(func(e entry) bool { return e.Kind == link && e.Hash == from.Hash }), session, from.grant())
+	return s.addSecret(s.entriesExcept(func(e entry) bool { return e.Kind == kindLink && e.Hash == from.Hash }),
+		kindSession, from.grant())
 }
 
 // addSecret generates a secret for a grant, and saves its entry together with the entries in kept. It drops expired
 // links and sessions, and the oldest one if there are too many. The caller must hold s.mu.
-func (s *Store) add(kept []entry, k kind, g api.Grant) (api.Credential, error) {
+func (s *Store) addSecret(kept []entry, k secretKind, g api.Grant) (api.Credential, error) {
 	if !slices.Contains(api.Roles(), g.Role) {
 		return api.Credential{}, api.ErrBadRequest.Errorf(
 			"there is no role %q: use reader, operator, author or admin", g.Role)
@@ -119,17 +120,17 @@ func (s *Store) add(kept []entry, k kind, g api.Grant) (api.Credential, error) {
 
 	now := time.Now().UTC().Truncate(time.Second)
 	secret := k.prefix() + rand.Text()
-	if end := now.Add(SessionLife); k != token && (g.Expires.IsZero() || g.Expires.After(end)) {
+	if end := now.Add(SessionLife); k != kindToken && (g.Expires.IsZero() || g.Expires.After(end)) {
 		g.Expires = end
 	}
 
-	kept = slices.DeleteFunc(slices.Clone(kept), func(e entry) bool { return e.Kind != token && e.expired() })
-	if same := func(e entry) bool { return e.Kind == k && e.Name == g.Name }; count(kept, same) >= maxSessions {
+	kept = slices.DeleteFunc(slices.Clone(kept), func(e entry) bool { return e.Kind != kindToken && e.isExpired() })
+	if same := func(e entry) bool { return e.Kind == k && e.Name == g.Name }; countEntries(kept, same) >= maxSessions {
 		oldest := slices.IndexFunc(kept, same)
 		kept = slices.Delete(kept, oldest, oldest+1)
 	}
 
-	e := entry{k, hash(secret), g.Name, g.Role, g.Application, now, g.Expires.UTC().Truncate(time.Second)}
+	e := entry{k, hashSecret(secret), g.Name, g.Role, g.Application, now, g.Expires.UTC().Truncate(time.Second)}
 	if err := s.save(append(kept, e)); err != nil {
 		return api.Credential{}, err
 	}
@@ -142,8 +143,8 @@ func (s *Store) Check(secret string) (api.Grant, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	e, err := s.check(secret)
-	if err == nil && e.Kind == link {
+	e, err := s.validEntry(secret)
+	if err == nil && e.Kind == kindLink {
 		return api.Grant{}, api.ErrUnauthorized.Errorf("this is the code of a link, not a token")
 	}
 
@@ -152,22 +153,22 @@ func (s *Store) Check(secret string) (api.Grant, error) {
 
 // validEntry returns the entry of a secret, or an error that explains why the secret is not valid. The caller must hold
 // s.mu.
-func (s *Store) check(secret string) (entry, error) {
+func (s *Store) validEntry(secret string) (entry, error) {
 	secret = strings.TrimSpace(secret)
-	e, found := s.find(hash(secret))
+	e, found := s.findByHash(hashSecret(secret))
 	refusal := api.ErrUnauthorized
 	if found {
 		refusal = api.ErrExpired
 	}
 
 	switch {
-	case found && !e.expired():
+	case found && !e.isExpired():
 		return e, nil
 	case secret == "":
 		return entry{}, refusal.Errorf("a token is needed: send it in the header Authorization, after Bearer")
-	case strings.HasPrefix(secret, link.prefix()):
+	case strings.HasPrefix(secret, kindLink.prefix()):
 		return entry{}, refusal.Errorf("this link was used already or has expired; roboconf open makes a new one")
-	case strings.HasPrefix(secret, session.prefix()):
+	case strings.HasPrefix(secret, kindSession.prefix()):
 		return entry{}, refusal.Errorf("the session has ended; log in again")
 	case found:
 		return entry{}, refusal.Errorf("the token %s expired on %s",
@@ -185,7 +186,7 @@ func (s *Store) While(ctx context.Context, g api.Grant) context.Context {
 	go func() {
 		for expired := time.After(time.Until(g.Expires)); ctx.Err() == nil; {
 			s.mu.Lock()
-			_, found := s.find(g.Hash)
+			_, found := s.findByHash(g.Hash)
 			changed := s.changed
 			s.mu.Unlock()
 
@@ -210,11 +211,11 @@ func (s *Store) Logout(g api.Grant) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if e, _ := s.find(g.Hash); e.Kind != session {
+	if e, _ := s.findByHash(g.Hash); e.Kind != kindSession {
 		return nil
 	}
 
-	return s.save(s.without(func(e entry) bool { return e.Hash == g.Hash }))
+	return s.save(s.entriesExcept(func(e entry) bool { return e.Hash == g.Hash }))
 }
 
 // Remove removes all tokens, links and sessions that have one of the names. If a name is unknown, it removes nothing.
@@ -228,7 +229,7 @@ func (s *Store) Remove(names ...string) error {
 		}
 	}
 
-	return s.save(s.without(func(e entry) bool { return slices.Contains(names, e.Name) }))
+	return s.save(s.entriesExcept(func(e entry) bool { return slices.Contains(names, e.Name) }))
 }
 
 // List returns the tokens, including expired ones, and the users who have a valid link or session. The list is sorted
@@ -238,19 +239,19 @@ func (s *Store) List() []api.Token {
 	defer s.mu.Unlock()
 
 	list := []api.Token{}
-	for _, e := range s.without(func(e entry) bool { return e.Kind != token && e.expired() }) {
+	for _, e := range s.entriesExcept(func(e entry) bool { return e.Kind != kindToken && e.isExpired() }) {
 		at := slices.IndexFunc(list, func(t api.Token) bool {
 			return t.Name == e.Name && (!t.Link || (t.Role == e.Role && t.Application == e.Application))
 		})
 		if at < 0 {
 			at = len(list)
-			list = append(list, api.Token{Grant: e.grant(), Created: e.Created, Link: e.Kind != token})
+			list = append(list, api.Token{Grant: e.grant(), Created: e.Created, Link: e.Kind != kindToken})
 		}
 
 		if e.Expires.After(list[at].Expires) {
 			list[at].Expires = e.Expires
 		}
-		if e.Kind == session {
+		if e.Kind == kindSession {
 			list[at].Sessions++
 		}
 	}
@@ -259,7 +260,7 @@ func (s *Store) List() []api.Token {
 	return list
 }
 
-func (s *Store) find(hash string) (entry, bool) {
+func (s *Store) findByHash(hash string) (entry, bool) {
 	if at := slices.IndexFunc(s.entries, func(e entry) bool { return e.Hash == hash }); at >= 0 {
 		return s.entries[at], true
 	}
@@ -267,13 +268,13 @@ func (s *Store) find(hash string) (entry, bool) {
 }
 
 // entriesExcept returns a copy of the entries without those for which drop returns true.
-func (s *Store) without(drop func(entry) bool) []entry {
+func (s *Store) entriesExcept(drop func(entry) bool) []entry {
 	return slices.DeleteFunc(slices.Clone(s.entries), drop)
 }
 
-func count(entries []entry, is func(entry) bool) (n int) {
+func countEntries(entries []entry, matches func(entry) bool) (n int) {
 	for _, e := range entries {
-		if is(e) {
+		if matches(e) {
 			n++
 		}
 	}

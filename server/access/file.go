@@ -11,20 +11,20 @@ import (
 const formatVersion = 1
 
 // fileContent is the JSON content of the store's file.
-type stored struct {
+type fileContent struct {
 	Version int     `json:"version"`
 	Entries []entry `json:"entries"`
 }
 
 // entry describes one secret.
 type entry struct {
-	Kind        kind      `json:"kind"`
-	Hash        string    `json:"sha256"`
-	Name        string    `json:"name"`
-	Role        api.Role  `json:"role"`
-	Application string    `json:"application,omitempty"`
-	Created     time.Time `json:"created"`
-	Expires     time.Time `json:"expires"` // for a link, when its session expires
+	Kind        secretKind `json:"kind"`
+	Hash        string     `json:"sha256"`
+	Name        string     `json:"name"`
+	Role        api.Role   `json:"role"`
+	Application string     `json:"application,omitempty"`
+	Created     time.Time  `json:"created"`
+	Expires     time.Time  `json:"expires"` // for a link, when its session expires
 }
 
 func (e entry) grant() api.Grant {
@@ -32,13 +32,13 @@ func (e entry) grant() api.Grant {
 }
 
 // isExpired reports whether the secret can no longer be used. A link also expires LinkLife after it was created.
-func (e entry) expired() bool {
-	return !time.Now().Before(e.Expires) || (e.Kind == link && time.Since(e.Created) >= LinkLife)
+func (e entry) isExpired() bool {
+	return !time.Now().Before(e.Expires) || (e.Kind == kindLink && time.Since(e.Created) >= LinkLife)
 }
 
 // Open reads the store from a file, which need not exist. Only one process may use the file at a time.
 func Open(file string) (*Store, error) {
-	content, err := jsonfile.Read[stored](file, formatVersion)
+	content, err := jsonfile.Read[fileContent](file, formatVersion)
 	if err != nil {
 		return nil, i18n.Errorf("read the tokens: %w", err)
 	}
@@ -48,7 +48,7 @@ func Open(file string) (*Store, error) {
 // save writes entries to the file, makes them the store's entries and signals the change. If writing fails, the store
 // is unchanged.
 func (s *Store) save(entries []entry) error {
-	if err := jsonfile.Write(s.file, stored{formatVersion, entries}); err != nil {
+	if err := jsonfile.Write(s.file, fileContent{formatVersion, entries}); err != nil {
 		return i18n.Errorf("store the tokens: %w", err)
 	}
 

@@ -14,13 +14,13 @@ import (
 // These constants say how often the platform is asked for the application's address: while the application is changing,
 // and while it is idle.
 const (
-	addressEvery  = 2 * time.Second
-	addressAtRest = 30 * time.Second
+	addressPollInterval     = 2 * time.Second
+	idleAddressPollInterval = 30 * time.Second
 )
 
 // firstAddressTimeout is how long the first update waits for the address, so that the header does not jump when the
 // user switches views.
-const addressPatience = 100 * time.Millisecond
+const firstAddressTimeout = 100 * time.Millisecond
 
 // followAddress polls the application's address in the background, because a slow platform must not delay heartbeats.
 // current returns the last known address, and stop stops the polling.
@@ -30,20 +30,20 @@ func followAddress(
 	var address atomic.Value
 	var reader sync.WaitGroup
 	ctx, cancel := context.WithCancel(ctx)
-	first, known := context.WithTimeout(ctx, addressPatience)
+	first, known := context.WithTimeout(ctx, firstAddressTimeout)
 	defer known()
 
 	reader.Go(func() {
 		var asked time.Time
 		for version := uint64(0); ctx.Err() == nil; {
-			if now := app(); now.Version != version || time.Since(asked) >= addressAtRest {
+			if now := app(); now.Version != version || time.Since(asked) >= idleAddressPollInterval {
 				address.Store(read(ctx, now))
 				version = now.Version
 				asked = time.Now()
 				known()
 			}
 
-			_ = retry.Sleep(ctx, addressEvery)
+			_ = retry.Sleep(ctx, addressPollInterval)
 		}
 	})
 

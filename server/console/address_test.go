@@ -31,7 +31,7 @@ func TestSlowPlatformDelaysOnlyTheAddress(t *testing.T) {
 		answer <- "first"
 		answer <- "moved"
 		synctest.Wait()
-		if before != "" || current() != "moved" || time.Since(began) != addressAtRest {
+		if before != "" || current() != "moved" || time.Since(began) != idleAddressPollInterval {
 			t.Errorf("%q, then %q after %s", before, current(), time.Since(began))
 		}
 	})

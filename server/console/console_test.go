@@ -71,18 +71,18 @@ func TestEveryTextOfThePageHasItsFrench(t *testing.T) {
 }
 
 func TestActsAreQuotedCommands(t *testing.T) {
-	p := presenter{site: []string{"--site", "my shop"}, grant: api.Grant{Role: api.Operator}}
-	gone := p.drift(api.Drift{Path: "/my vm", What: "machine", Want: "running", Has: api.Gone})
+	p := presenter{siteFlag: []string{"--site", "my shop"}, grant: api.Grant{Role: api.Operator}}
+	gone := p.driftCard(api.Drift{Path: "/my vm", What: "machine", Want: "running", Has: api.Gone})
 	for _, c := range []struct {
 		act           api.Act
 		command, body string
 	}{
 		{
-			p.operationAct("", manager.Restart{Path: "/my vm/$x"}, "", ""),
+			p.operationAction("", manager.Restart{Path: "/my vm/$x"}, "", ""),
 			`roboconf do --site 'my shop' restart '/my vm/$x'`, `{"operation":"restart /my vm/$x"}`,
 		},
 		{
-			p.rule(manager.RuleStatus{Name: "a<b>"}, false).Acts[0],
+			p.ruleCard(manager.RuleStatus{Name: "a<b>"}, false).Acts[0],
 			`roboconf do --site 'my shop' accept rules 'a<b>'`, `{"operation":"accept rules a\u003cb\u003e"}`,
 		},
 		{
@@ -98,10 +98,10 @@ func TestActsAreQuotedCommands(t *testing.T) {
 
 func TestUnknownStatesAreCountedApart(t *testing.T) {
 	for want, got := range map[string]i18n.Text{
-		"2 of 6 started":              startedWords(2, 0, 6),
-		"2 of 6 started, 4 not known": startedWords(2, 4, 6),
-		"the state is not known":      startedWords(0, 6, 6),
-		"0 of 0 started":              startedWords(0, 0, 0),
+		"2 of 6 started":              startedCountText(2, 0, 6),
+		"2 of 6 started, 4 not known": startedCountText(2, 4, 6),
+		"the state is not known":      startedCountText(0, 6, 6),
+		"0 of 0 started":              startedCountText(0, 0, 0),
 	} {
 		if got.String() != want {
 			t.Errorf("%q, want %q", got, want)

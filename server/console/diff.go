@@ -16,7 +16,7 @@ var diffTones = map[present.DiffKind]api.Tone{
 }
 
 // diffPage returns the page that shows how two releases differ.
-func (p presenter) diff(ctx context.Context, q api.DiffQuery) ([]api.Section, error) {
+func (p presenter) diffPage(ctx context.Context, q api.DiffQuery) ([]api.Section, error) {
 	d, err := p.Diff(ctx, q)
 	if err != nil {
 		return nil, err
@@ -26,7 +26,7 @@ func (p presenter) diff(ctx context.Context, q api.DiffQuery) ([]api.Section, er
 
 // planDiffCard returns a card with the file changes of a plan. If they cannot be determined, the card shows the error
 // instead, because the plan is still useful.
-func (p presenter) planDiff(ctx context.Context, digest string) api.Card {
+func (p presenter) planDiffCard(ctx context.Context, digest string) api.Card {
 	d, err := p.Diff(ctx, api.DiffQuery{Digest: digest})
 	if err != nil {
 		return api.Card{Title: p.Translate("Changes"), Lines: p.translateAll(i18n.FromError(err))}

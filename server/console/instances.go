@@ -35,7 +35,7 @@ func toneOfState(s lifecycle.State) api.Tone {
 
 // toneOfInstance returns the tone in which an instance is shown. If only its last known state is available, the tone is
 // "unknown".
-func toneOf(s manager.Status) api.Tone {
+func toneOfInstance(s manager.Status) api.Tone {
 	switch started := s.State == lifecycle.DeployedStarted; {
 	case s.Unknown:
 		return api.ToneUnknown
@@ -51,19 +51,24 @@ func toneOf(s manager.Status) api.Tone {
 }
 
 // instanceRows returns a table row for each instance of the application.
-func (p presenter) rows(app api.App) []api.InstanceRow {
+func (p presenter) instanceRows(app api.App) []api.InstanceRow {
 	rows := make([]api.InstanceRow, len(app.Statuses))
 	now := explain.At(time.Now(), app.Graph, app.Statuses)
 	for i, s := range app.Statuses {
-		rows[i] = p.row(now, s)
+		rows[i] = p.instanceRow(now, s)
 	}
 
 	return rows
 }
 
-func (p presenter) row(now *explain.Present, s manager.Status) api.InstanceRow {
+func (p presenter) instanceRow(now *explain.Present, s manager.Status) api.InstanceRow {
 	sum := now.Summary(s)
-	row := api.InstanceRow{Path: s.Path, Component: s.Component, State: p.badge(toneOf(s), sum.Word), Since: s.Since}
+	row := api.InstanceRow{
+		Path:      s.Path,
+		Component: s.Component,
+		State:     p.badge(toneOfInstance(s), sum.Word),
+		Since:     s.Since,
+	}
 	if s.Unknown {
 		row.Since = time.Time{}
 	} else if s.Unreachable != nil {
@@ -90,16 +95,16 @@ func (p presenter) row(now *explain.Present, s manager.Status) api.InstanceRow {
 
 // healthCard returns the card that summarizes an application: the states of its instances, its rollout, backups, alarms
 // and injected faults.
-func (p presenter) health(app api.App) api.Card {
+func (p presenter) healthCard(app api.App) api.Card {
 	card := api.Card{Title: sanitize.Plain(p.Title()), Lines: p.translateAll(i18n.Raw(app.Damaged))}
-	card.Facts = known(p.fact("Environment", p.Environment))
+	card.Facts = nonEmptyFacts(p.fact("Environment", p.Environment))
 	count := map[api.Tone]int{}
 	started := 0
 
 	outdated := 0
 	worst := api.ToneOff
 	for _, s := range app.Statuses {
-		count[toneOf(s)]++
+		count[toneOfInstance(s)]++
 
 		if s.State == lifecycle.DeployedStarted && !s.Unknown && s.Unreachable == nil {
 			started++
@@ -118,7 +123,7 @@ func (p presenter) health(app api.App) api.Card {
 		}
 	}
 
-	card.Badges = []api.Badge{p.badge(worst, startedWords(started, count[api.ToneUnknown], len(app.Statuses)))}
+	card.Badges = []api.Badge{p.badge(worst, startedCountText(started, count[api.ToneUnknown], len(app.Statuses)))}
 	if outdated > 0 {
 		card.Badges = append(card.Badges, p.badge(api.ToneWaiting, i18n.Textf("outdated instances: %d", outdated)))
 	}
@@ -142,7 +147,7 @@ func (p presenter) health(app api.App) api.Card {
 }
 
 // startedCountText says how many instances are started, in the same words as roboconf status.
-func startedWords(started, unknown, all int) i18n.Text {
+func startedCountText(started, unknown, all int) i18n.Text {
 	switch unknown {
 	case 0:
 		return i18n.Textf("%d of %d started", started, all)
@@ -153,19 +158,19 @@ func startedWords(started, unknown, all int) i18n.Text {
 }
 
 // summaryCard returns the health card, extended with the address and the actions that start or stop all instances.
-func (p presenter) summary(app api.App, address string) api.Card {
-	card := p.health(app)
-	card.Facts = known(append(card.Facts, p.addressFact(address))...)
+func (p presenter) summaryCard(app api.App, address string) api.Card {
+	card := p.healthCard(app)
+	card.Facts = nonEmptyFacts(append(card.Facts, p.addressFact(address))...)
 	card.Acts = []api.Act{
-		p.operationAct("Start all", manager.DeployAndStart{}, "", ""),
-		p.operationAct("Stop all", manager.StopAll{}, stopsAll, ""),
+		p.operationAction("Start all", manager.DeployAndStart{}, "", ""),
+		p.operationAction("Stop all", manager.StopAll{}, warnStopAll, ""),
 	}
 
 	return card
 }
 
 // applicationsPage returns the page that lists the applications that the user may see.
-func (p presenter) applications() []api.Section {
+func (p presenter) applicationsPage() []api.Section {
 	var all api.Section
 	for _, a := range p.Current().Applications() {
 		d, err := p.Of(a.Name)
@@ -177,7 +182,7 @@ func (p presenter) applications() []api.Section {
 		other, app := p, d.Present()
 		other.Running = d
 
-		card := other.health(app)
+		card := other.healthCard(app)
 		if app.Description != "" {
 			card.Lines = append(card.Lines, sanitize.Plain(app.Description))
 		}
@@ -193,7 +198,7 @@ func (p presenter) applications() []api.Section {
 
 // instancePage returns the page of one instance: why it is in its state, which actions are available, and which values
 // it imports and exports.
-func (p presenter) instance(path string) ([]api.Section, error) {
+func (p presenter) instancePage(path string) ([]api.Section, error) {
 	app := p.Present()
 	s, there := app.Status(path)
 	e, err := p.Explain(path)
@@ -203,9 +208,9 @@ func (p presenter) instance(path string) ([]api.Section, error) {
 		return nil, err
 	}
 
-	row := p.row(explain.At(time.Now(), app.Graph, app.Statuses), s)
-	card := api.Card{Title: path, Badges: []api.Badge{row.State}, Acts: p.instanceActs(s)}
-	card.Facts = known(p.fact("Component", s.Component), p.timeFact("Since", row.Since),
+	row := p.instanceRow(explain.At(time.Now(), app.Graph, app.Statuses), s)
+	card := api.Card{Title: path, Badges: []api.Badge{row.State}, Acts: p.instanceActions(s)}
+	card.Facts = nonEmptyFacts(p.fact("Component", s.Component), p.timeFact("Since", row.Since),
 		p.fact("Details", row.Details), p.fact("Machine", s.MachineID), p.fact("Installed", p.releaseName(e.Release)))
 	card.Links = []api.PageLink{
 		p.linkTo("Its logs", url.Values{"view": {"logs"}, "path": {path}}),
@@ -226,12 +231,12 @@ func (p presenter) instance(path string) ([]api.Section, error) {
 		cards = append(cards, reason)
 	}
 
-	return []api.Section{{Cards: append(cards, p.values(app, s)...)}}, nil
+	return []api.Section{{Cards: append(cards, p.valueCards(app, s)...)}}, nil
 }
 
 // instanceActions returns the actions for an instance, such as start and stop. Those that its state does not allow are
 // disabled.
-func (p presenter) instanceActs(s manager.Status) []api.Act {
+func (p presenter) instanceActions(s manager.Status) []api.Act {
 	request := func(state lifecycle.State) manager.Op { return manager.Request{Path: s.Path, State: state} }
 	undeploy := request(lifecycle.NotDeployed)
 	unstoppable := explain.NotStoppable(s.State, s.Machine)
@@ -241,10 +246,10 @@ func (p presenter) instanceActs(s manager.Status) []api.Act {
 	}
 
 	return []api.Act{
-		p.operationAct("Start", request(lifecycle.DeployedStarted), "", explain.NotStartable(s.State)),
-		p.operationAct("Stop", request(lifecycle.DeployedStopped), stops, unstoppable),
-		p.operationAct("Restart", manager.Restart{Path: s.Path}, restarts, unstoppable),
-		p.operationAct("Undeploy", undeploy, deletes, explain.NotDeployed(s.State)),
-		p.operationAct("Deploy and start all below", manager.DeployAndStart{Path: s.Path}, "", ""),
+		p.operationAction("Start", request(lifecycle.DeployedStarted), "", explain.NotStartable(s.State)),
+		p.operationAction("Stop", request(lifecycle.DeployedStopped), warnStop, unstoppable),
+		p.operationAction("Restart", manager.Restart{Path: s.Path}, warnRestart, unstoppable),
+		p.operationAction("Undeploy", undeploy, warnDelete, explain.NotDeployed(s.State)),
+		p.operationAction("Deploy and start all below", manager.DeployAndStart{Path: s.Path}, "", ""),
 	}
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // journalReader reads new entries of the timeline or of a log.
-type journal struct {
+type journalReader struct {
 	// next returns the entries since the previous call. If there are more entries than the query's limit, it returns
 	// exactly that many of the newest ones. A page that keeps no more than the limit therefore never shows a gap.
 	next  func() ([]api.JournalEntry, error)
@@ -25,17 +25,17 @@ type journal struct {
 
 // openJournal returns a reader for the journal that the query names. If the query names none, the reader is always
 // empty.
-func (p presenter) openJournal(ctx context.Context, q api.ConsoleQuery) (journal, error) {
+func (p presenter) openJournal(ctx context.Context, q api.ConsoleQuery) (journalReader, error) {
 	switch q.Journal {
 	case "":
-		return journal{func() ([]api.JournalEntry, error) { return nil, nil }, func() {}}, nil
+		return journalReader{func() ([]api.JournalEntry, error) { return nil, nil }, func() {}}, nil
 	case api.TimelineJournal:
-		return journal{func() ([]api.JournalEntry, error) { return p.readTimeline(&q) }, func() {}}, nil
+		return journalReader{func() ([]api.JournalEntry, error) { return p.readTimeline(&q) }, func() {}}, nil
 	case api.OutputJournal, api.ActionsJournal:
 		return p.openLog(ctx, q)
 	}
 
-	return journal{}, api.ErrBadRequest.Errorf("there is no journal %q", q.Journal)
+	return journalReader{}, api.ErrBadRequest.Errorf("there is no journal %q", q.Journal)
 }
 
 // readTimeline returns the new timeline entries for a query, oldest first. It advances q.After past them.
@@ -89,15 +89,15 @@ func (p presenter) timelineEntry(r api.Record) (api.JournalEntry, bool) {
 }
 
 // openLog returns a reader for a log. It reads the stored lines, and then collects new lines in the background.
-func (p presenter) openLog(ctx context.Context, q api.ConsoleQuery) (journal, error) {
-	lines := &tail{limit: q.Limit, filter: present.ParseLogFilter(q.Search)}
+func (p presenter) openLog(ctx context.Context, q api.ConsoleQuery) (journalReader, error) {
+	lines := &logTail{limit: q.Limit, filter: present.ParseLogFilter(q.Search)}
 	query := api.LogQuery{Path: q.Path, After: q.After, Actions: q.Journal == api.ActionsJournal}
 	err := p.ReadLog(ctx, query, func(l api.LogLine) error {
 		query.After = l.Seq
 		return lines.add(l)
 	})
 	if err != nil {
-		return journal{}, err
+		return journalReader{}, err
 	}
 
 	query.Follow = true
@@ -106,13 +106,13 @@ func (p presenter) openLog(ctx context.Context, q api.ConsoleQuery) (journal, er
 	reader.Go(func() { cancel(p.ReadLog(ctx, query, lines.add)) })
 
 	next := func() (entries []api.JournalEntry, _ error) {
-		for _, l := range lines.take() {
+		for _, l := range lines.takeAll() {
 			entries = append(entries, p.logEntry(l))
 		}
 		return entries, context.Cause(ctx)
 	}
 
-	return journal{next, func() {
+	return journalReader{next, func() {
 		cancel(nil)
 		reader.Wait()
 	}}, nil
@@ -135,7 +135,7 @@ func (p presenter) logEntry(l api.LogLine) api.JournalEntry {
 }
 
 // logTail keeps the last lines of a log that match a filter. It is safe for concurrent use.
-type tail struct {
+type logTail struct {
 	limit  int
 	filter present.LogFilter
 	mu     sync.Mutex
@@ -143,7 +143,7 @@ type tail struct {
 }
 
 // add appends a line if it matches the filter, and drops the oldest line when the limit is reached. It never fails.
-func (t *tail) add(l api.LogLine) error {
+func (t *logTail) add(l api.LogLine) error {
 	if t.filter.Text != "" && !t.filter.Passes(sanitize.Plain(l.Text), l.Path, l.Op) {
 		return nil
 	}
@@ -156,7 +156,7 @@ func (t *tail) add(l api.LogLine) error {
 }
 
 // takeAll returns the collected lines and empties the buffer.
-func (t *tail) take() (lines []api.LogLine) {
+func (t *logTail) takeAll() (lines []api.LogLine) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	lines = t.lines

@@ -11,7 +11,7 @@ import (
 )
 
 // costsPage returns the page with the monthly costs of the existing machines.
-func (p presenter) costs(ctx context.Context) ([]api.Section, error) {
+func (p presenter) costsPage(ctx context.Context) ([]api.Section, error) {
 	bill, advice, err := p.Costs(ctx)
 	if len(bill.Lines) == 0 {
 		return []api.Section{
@@ -26,7 +26,8 @@ func (p presenter) costs(ctx context.Context) ([]api.Section, error) {
 		Lines: p.translateAll(append([]i18n.Text{bill.Until(0)}, advice...)...),
 	}
 
-	total.Facts = known(p.fact("Monthly budget", record.Target[target.Budget]), p.fact("Date of the prices", bill.Date),
+	total.Facts = nonEmptyFacts(p.fact("Monthly budget", record.Target[target.Budget]),
+		p.fact("Date of the prices", bill.Date),
 		p.timeFact("Machines expire", record.RecordedStatus().Expires))
 
 	parts := api.Card{Title: p.Translate("Monthly costs of the parts")}
@@ -43,9 +44,9 @@ func (p presenter) costs(ctx context.Context) ([]api.Section, error) {
 }
 
 // driftPage returns the page that lists the changes that were made to the machines outside of roboconf.
-func (p presenter) drifts(ctx context.Context) ([]api.Section, error) {
+func (p presenter) driftPage(ctx context.Context) ([]api.Section, error) {
 	list, err := p.Drifts(ctx)
-	section := sectionOf("", list, p.drift)
+	section := sectionOf("", list, p.driftCard)
 	if len(list) == 0 {
 		section.Note = p.Translate("No drift: the machines are as they were made.")
 	}
@@ -54,7 +55,7 @@ func (p presenter) drifts(ctx context.Context) ([]api.Section, error) {
 }
 
 // driftCard returns the card for one drift, with the actions that resolve it.
-func (p presenter) drift(d api.Drift) api.Card {
+func (p presenter) driftCard(d api.Drift) api.Card {
 	card := api.Card{Title: d.Path, Badges: []api.Badge{p.badge(api.ToneWaiting, present.DriftSubject(d))}}
 	card.Facts = []api.Fact{
 		p.fact("Expected", p.Translate(present.DriftValue(d.Want))),
@@ -62,13 +63,13 @@ func (p presenter) drift(d api.Drift) api.Card {
 	}
 
 	for _, choice := range d.Choices() {
-		a := map[string]act{
+		a := map[string]actionSpec{
 			api.DriftRepair:  {title: "Repair"},
-			api.DriftReplace: {title: "Replace", warning: deletes},
+			api.DriftReplace: {title: "Replace", warning: warnDelete},
 			api.DriftAccept:  {title: "Accept"},
 		}[choice]
-		a.command = p.command("drift", "--"+choice, d.Path)
-		card.Acts = append(card.Acts, offer(p, api.PostDrift, api.DriftRequest{Drift: d, Choice: choice}, a))
+		a.command = p.commandLine("drift", "--"+choice, d.Path)
+		card.Acts = append(card.Acts, newAction(p, api.PostDrift, api.DriftRequest{Drift: d, Choice: choice}, a))
 	}
 
 	return card

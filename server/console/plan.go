@@ -19,13 +19,16 @@ const timelineWidth = 100
 
 // planPage returns the page with the plan that applies the files on the manager's host, or that rolls back to a
 // release.
-func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, error) {
+func (p presenter) planPage(ctx context.Context, q api.PlanQuery) ([]api.Section, error) {
 	plan, err := p.Plan(ctx, q)
 	if err != nil {
 		return nil, err
 	}
 
-	card := api.Card{Title: p.Translate("Steps"), Output: p.lines(slices.Concat(present.PlanLead(plan.Lines, nil)))}
+	card := api.Card{
+		Title:  p.Translate("Steps"),
+		Output: p.translatePlanLines(slices.Concat(present.PlanLead(plan.Lines, nil))),
+	}
 	section := api.Section{
 		Note: p.Translate("The plan compares the deployment with the files on the host of the manager."),
 	}
@@ -43,19 +46,19 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 	case plan.Conflict != nil:
 		card.Badges, card.Output = []api.Badge{
 			p.badge(api.ToneFailed, planRefused),
-		}, p.lines(present.Conflict(*plan.Conflict))
+		}, p.translatePlanLines(present.Conflict(*plan.Conflict))
 	case plan.Rollout != nil && !plan.Settings: // these files are applied already
 		card.Badges = []api.Badge{p.rolloutBadge(*plan.Rollout)}
 		card.Links = []api.PageLink{p.linkTo("Show the rollout", url.Values{"view": {"rollout"}})}
 	case plan.Empty && !plan.Settings && len(plan.Refused) == 0:
 		card.Badges = []api.Badge{p.badge(api.ToneOK, "nothing to apply")}
 	default:
-		card.Facts, card.Acts = known(p.fact("Digest", plan.Digest)), []api.Act{p.applyAct(q, plan)}
+		card.Facts, card.Acts = nonEmptyFacts(p.fact("Digest", plan.Digest)), []api.Act{p.applyAction(q, plan)}
 	}
 
 	section.Cards = []api.Card{card}
 	if !plan.Empty && plan.Rollout == nil && plan.Conflict == nil {
-		section.Cards = append(section.Cards, p.planDiff(ctx, plan.Digest))
+		section.Cards = append(section.Cards, p.planDiffCard(ctx, plan.Digest))
 	}
 
 	query, wanted := plan.RehearsalIn(p.Environment)
@@ -64,12 +67,12 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 	}
 
 	if r, err := p.Rehearse(ctx, query); err == nil { // the plan is shown even if the rehearsal fails
-		section.Cards[0].Output = p.lines(slices.Concat(present.PlanLead(plan.Lines, r.Visitor)))
+		section.Cards[0].Output = p.translatePlanLines(slices.Concat(present.PlanLead(plan.Lines, r.Visitor)))
 
 		if !r.Quick {
 			section.Cards = append(section.Cards, api.Card{
 				Title:  p.Translate("Simulation"),
-				Lines:  p.lines(present.Rehearsal(r)),
+				Lines:  p.translatePlanLines(present.Rehearsal(r)),
 				Output: present.Timeline(r, timelineWidth, p.Translate),
 			})
 		}
@@ -79,7 +82,7 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 }
 
 // translatePlanLines aligns and translates the lines of a plan, and omits the empty ones.
-func (p presenter) lines(lines []planline.Line) []string {
+func (p presenter) translatePlanLines(lines []planline.Line) []string {
 	return p.translateAll(planline.Texts(planline.Align(lines, p.Translate))...)
 }
 
@@ -87,23 +90,23 @@ const planRefused i18n.Text = "this plan is refused, for the reasons that it lis
 
 // applyAction returns the action that applies exactly the plan that is shown. Its request has no confirmation, so an
 // environment still asks for its name.
-func (p presenter) applyAct(q api.PlanQuery, plan api.Plan) api.Act {
-	a := act{title: "Apply this plan", command: p.applyCommand(q, plan.Digest), confirm: plan.Confirm}
+func (p presenter) applyAction(q api.PlanQuery, plan api.Plan) api.Act {
+	a := actionSpec{title: "Apply this plan", command: p.applyCommand(q, plan.Digest), confirmName: plan.Confirm}
 	if plan.Destroys > 0 {
-		a.warning = applies
+		a.warning = warnApply
 	}
 
 	switch {
 	case plan.Blocked() != nil || len(plan.Refused) > 0:
-		a.off = planRefused
+		a.disabledReason = planRefused
 	case len(plan.Untrusted) > 0:
-		a.off = "the files use the host of the manager, which only the command can allow"
+		a.disabledReason = "the files use the host of the manager, which only the command can allow"
 	case len(plan.Missing) > 0:
-		a.off = i18n.Textf("the manager lacks these secrets: %s", strings.Join(plan.Missing, ", "))
+		a.disabledReason = i18n.Textf("the manager lacks these secrets: %s", strings.Join(plan.Missing, ", "))
 	}
 
 	request := api.ApplyRequest{PlanQuery: q, Approval: api.Approval{Shown: plan.Digest}, Detach: true}
-	return offer(p, api.PostApply, request, a)
+	return newAction(p, api.PostApply, request, a)
 }
 
 // applyCommand returns the command line that is equivalent to applying the plan.
@@ -111,7 +114,7 @@ func (p presenter) applyCommand(q api.PlanQuery, digest string) string {
 	words := []string{"roboconf", "up", p.Source, "--until", "started"}
 	switch {
 	case q.Back:
-		return p.command("back", "--release", strconv.Itoa(q.Release), "--apply", digest)
+		return p.commandLine("back", "--release", strconv.Itoa(q.Release), "--apply", digest)
 	case p.Environment != "":
 		words = []string{"roboconf", "push", "--to", p.Environment}
 	}

@@ -15,18 +15,18 @@ import (
 )
 
 // releasesPage returns the page with the open rollout, followed by the releases, newest first.
-func (p presenter) releases() ([]api.Section, error) {
+func (p presenter) releasesPage() ([]api.Section, error) {
 	app := p.Present()
 	list, err := p.ReleaseStore().Describe(app)
 	open := api.Section{Note: p.Translate("No rollout is open.")}
 	kept := api.Section{Title: p.Translate("Releases")}
 
 	if app.Rollout.HasSteps() {
-		open = api.Section{Cards: []api.Card{p.rollout(app.Rollout)}}
+		open = api.Section{Cards: []api.Card{p.rolloutCard(app.Rollout)}}
 	}
 
 	for k, r := range slices.Backward(list) {
-		card := p.release(r)
+		card := p.releaseCard(r)
 		if k > 0 {
 			changes := p.diffLink(list[k-1].Number, r.Number)
 			card.Links = append(card.Links, changes)
@@ -53,18 +53,18 @@ func (p presenter) rolloutBadge(r manager.RolloutStatus) api.Badge {
 }
 
 // rolloutCard returns the card with the progress and the stages of a rollout, and the actions that control it.
-func (p presenter) rollout(r manager.RolloutStatus) api.Card {
+func (p presenter) rolloutCard(r manager.RolloutStatus) api.Card {
 	done, all := r.Progress()
 	card := api.Card{
 		Title:  p.Translate(present.RolloutTitle(r)),
 		Badges: []api.Badge{p.rolloutBadge(r)},
 		Shares: []api.Share{{Tone: api.ToneOK, Count: done}, {Tone: api.ToneOff, Count: all - done}},
 		Lines:  p.translateAll(r.Detail(), explain.NotForRollout(r, manager.AbortRollout{})),
-		Facts:  known(p.fact("Progress", fmt.Sprintf("%d/%d", done, all)), p.timeFact("Since", r.Began)),
+		Facts:  nonEmptyFacts(p.fact("Progress", fmt.Sprintf("%d/%d", done, all)), p.timeFact("Since", r.Began)),
 	}
 
 	if r.State == manager.RolloutRunning {
-		card.Facts = known(append(card.Facts, p.timeFact("The gate opens", r.Until))...)
+		card.Facts = nonEmptyFacts(append(card.Facts, p.timeFact("The gate opens", r.Until))...)
 	}
 
 	for k := range r.Stages {
@@ -78,12 +78,12 @@ func (p presenter) rollout(r manager.RolloutStatus) api.Card {
 	}
 
 	control := func(title i18n.Text, op manager.Op, warning i18n.Text) api.Act {
-		return p.operationAct(title, op, warning, explain.NotForRollout(r, op))
+		return p.operationAction(title, op, warning, explain.NotForRollout(r, op))
 	}
 	card.Acts = []api.Act{
-		control("Promote", manager.PromoteRollout{}, promotes),
+		control("Promote", manager.PromoteRollout{}, warnPromote),
 		control("Pause", manager.PauseRollout{}, ""),
-		control("Continue", manager.ContinueRollout{}, resumes),
+		control("Continue", manager.ContinueRollout{}, warnResume),
 		control("Abort", manager.AbortRollout{}, "The deployment returns to its last good release."),
 	}
 
@@ -94,7 +94,7 @@ func (p presenter) releaseName(n api.ReleaseName) string { return p.Translate(pr
 
 // releaseCard returns the card for a release. Unless it is the current release, the card links to the plan for a
 // rollback to it.
-func (p presenter) release(r api.Release) api.Card {
+func (p presenter) releaseCard(r api.Release) api.Card {
 	tone := map[api.Result]api.Tone{
 		api.ReleasePending:  api.ToneBusy,
 		api.ReleaseGood:     api.ToneOK,
@@ -111,7 +111,7 @@ func (p presenter) release(r api.Release) api.Card {
 	}
 
 	card := api.Card{Title: p.releaseName(r.Name()), Badges: []api.Badge{result}, Lines: p.translateAll(r.Reason)}
-	card.Facts = known(p.timeFact("Date", r.Applied), p.fact("By", r.By), p.fact("Changes", changes),
+	card.Facts = nonEmptyFacts(p.timeFact("Date", r.Applied), p.fact("By", r.By), p.fact("Changes", changes),
 		p.fact("[[release]]Commit", p.Translate(present.Commit(r.Origin))),
 		p.fact("Returns to", p.releaseName(api.ReleaseName{Number: r.Returns})))
 

@@ -13,21 +13,21 @@ import (
 )
 
 // automationPage returns the page with the alarms, rules, probes, jobs and running commands.
-func (p presenter) automation(a manager.Automation) []api.Section {
-	rules := sectionOf("", a.Rules, func(r manager.RuleStatus) api.Card { return p.rule(r, a.Frozen) })
+func (p presenter) automationPage(a manager.Automation) []api.Section {
+	rules := sectionOf("", a.Rules, func(r manager.RuleStatus) api.Card { return p.ruleCard(r, a.Frozen) })
 	switch {
 	case len(a.Rules) == 0:
 		rules.Note = p.Translate("The application has no rules.")
 	case a.Frozen:
-		rules.Acts = []api.Act{p.operationAct("Let rules run again", manager.SetRule{Do: manager.Thaw}, "", "")}
+		rules.Acts = []api.Act{p.operationAction("Let rules run again", manager.SetRule{Do: manager.Thaw}, "", "")}
 	default:
-		rules.Acts = []api.Act{p.operationAct("Freeze all rules", manager.SetRule{Do: manager.Freeze}, "", "")}
+		rules.Acts = []api.Act{p.operationAction("Freeze all rules", manager.SetRule{Do: manager.Freeze}, "", "")}
 	}
 
 	return slices.DeleteFunc([]api.Section{
-		sectionOf(p.Translate("Alarms"), a.AlarmWords(), p.alarm),
-		rules, sectionOf(p.Translate("Probes"), a.Probes, p.probe),
-		sectionOf(p.Translate("Jobs"), a.Jobs, p.job), sectionOf(p.Translate("Commands"), a.Runs, p.run),
+		sectionOf(p.Translate("Alarms"), a.AlarmWords(), p.alarmCard),
+		rules, sectionOf(p.Translate("Probes"), a.Probes, p.probeCard),
+		sectionOf(p.Translate("Jobs"), a.Jobs, p.jobCard), sectionOf(p.Translate("Commands"), a.Runs, p.commandCard),
 	}, func(s api.Section) bool { return s.Cards == nil && s.Note == "" })
 }
 
@@ -40,14 +40,14 @@ func sectionOf[T any](title string, objects []T, card func(T) api.Card) api.Sect
 	return s
 }
 
-func (p presenter) alarm(text i18n.Text) api.Card {
+func (p presenter) alarmCard(text i18n.Text) api.Card {
 	return api.Card{Title: p.Translate(text), Badges: []api.Badge{p.badge(api.ToneFailed, "alarm")}}
 }
 
 // ruleCard returns the card for a rule. frozen is set while all rules are frozen.
-func (p presenter) rule(r manager.RuleStatus, frozen bool) api.Card {
+func (p presenter) ruleCard(r manager.RuleStatus, frozen bool) api.Card {
 	control := func(title i18n.Text, do manager.RuleControl) api.Act {
-		return p.operationAct(title, manager.SetRule{Name: r.Name, Do: do}, "", "")
+		return p.operationAction(title, manager.SetRule{Name: r.Name, Do: do}, "", "")
 	}
 	card := api.Card{
 		Title: sanitize.Plain(r.Name),
@@ -66,13 +66,13 @@ func (p presenter) rule(r manager.RuleStatus, frozen bool) api.Card {
 		state = p.badge(api.ToneOff, "frozen")
 	}
 
-	card.Badges = append([]api.Badge{state}, p.failure(r.Result)...)
+	card.Badges = append([]api.Badge{state}, p.failureBadges(r.Result)...)
 	card.Lines = p.translateAll(i18n.Textf("%s → %s", r.WhenWords(), strings.Join(r.Commands, ", ")))
 	if r.Scale != nil {
 		card.Lines = p.translateAll(r.Scale.ReadingWords(), r.Scale.SizeWords())
 	}
 
-	card.Lines = append(card.Lines, p.translateAll(r.NextWords(time.Now(), p.clock)...)...)
+	card.Lines = append(card.Lines, p.translateAll(r.NextWords(time.Now(), p.formatTime)...)...)
 	card.Lines = slices.DeleteFunc(card.Lines, func(line string) bool { return line == state.Label })
 
 	last := p.timeFact("Last run", r.Last)
@@ -80,30 +80,30 @@ func (p presenter) rule(r manager.RuleStatus, frozen bool) api.Card {
 		last = p.timeFact("Last dry run", r.Last)
 	}
 
-	card.Facts = known(p.timeFact("Last event", r.Event), last)
+	card.Facts = nonEmptyFacts(p.timeFact("Last event", r.Event), last)
 	return card
 }
 
 // failureBadges returns a badge if the last command of a rule or a job failed, was skipped or canceled, or has not
 // repaired its instance yet. Otherwise it returns nil.
-func (p presenter) failure(r manager.Result) []api.Badge {
+func (p presenter) failureBadges(r manager.Result) []api.Badge {
 	switch r.Ending {
 	case manager.RepairPending:
 		return []api.Badge{p.badge(api.ToneWaiting, "not repaired yet")}
 	case manager.CommandFailed:
-		return []api.Badge{p.badge(api.ToneFailed, i18n.Textf("run failed at %s", p.clock(r.At)))}
+		return []api.Badge{p.badge(api.ToneFailed, i18n.Textf("run failed at %s", p.formatTime(r.At)))}
 	case manager.CommandSkipped:
-		return []api.Badge{p.badge(api.ToneWaiting, i18n.Textf("run skipped at %s", p.clock(r.At)))}
+		return []api.Badge{p.badge(api.ToneWaiting, i18n.Textf("run skipped at %s", p.formatTime(r.At)))}
 	case manager.CommandCancelled:
-		return []api.Badge{p.badge(api.ToneOff, i18n.Textf("run cancelled at %s", p.clock(r.At)))}
+		return []api.Badge{p.badge(api.ToneOff, i18n.Textf("run cancelled at %s", p.formatTime(r.At)))}
 	}
 
 	return nil
 }
 
-func (p presenter) probe(s manager.ProbeStatus) api.Card {
+func (p presenter) probeCard(s manager.ProbeStatus) api.Card {
 	card := api.Card{Title: sanitize.Plain(s.Component + " " + s.Name()), Lines: p.translateAll(s.NotesWords()...)}
-	card.Facts = known(p.fact("Value", s.Value()), p.timeFact("Last check", s.At))
+	card.Facts = nonEmptyFacts(p.fact("Value", s.Value()), p.timeFact("Last check", s.At))
 
 	if s.Failing > 0 {
 		card.Badges = []api.Badge{p.badge(api.ToneFailed, "the check fails")}
@@ -123,8 +123,8 @@ func (p presenter) probe(s manager.ProbeStatus) api.Card {
 	return card
 }
 
-func (p presenter) job(j manager.JobStatus) api.Card {
-	card := api.Card{Title: sanitize.Plain(j.Name), Badges: p.failure(j.Result)}
+func (p presenter) jobCard(j manager.JobStatus) api.Card {
+	card := api.Card{Title: sanitize.Plain(j.Name), Badges: p.failureBadges(j.Result)}
 	card.Lines = []string{sanitize.Plain(j.Times + " → " + j.Command)}
 
 	if j.Suspended {
@@ -132,12 +132,12 @@ func (p presenter) job(j manager.JobStatus) api.Card {
 		j.Next = time.Time{}
 	}
 
-	card.Facts = known(p.timeFact("Last run", j.Last), p.timeFact("Next run", j.Next))
+	card.Facts = nonEmptyFacts(p.timeFact("Last run", j.Last), p.timeFact("Next run", j.Next))
 	return card
 }
 
 // commandCard returns the card for a command that is running or queued.
-func (p presenter) run(c manager.CommandStatus) api.Card {
+func (p presenter) commandCard(c manager.CommandStatus) api.Card {
 	state := api.Badge{Tone: api.ToneBusy, Label: sanitize.Plain(c.Line)}
 	if c.Started.IsZero() {
 		state = p.badge(api.ToneWaiting, "waits for its turn")
@@ -146,8 +146,8 @@ func (p presenter) run(c manager.CommandStatus) api.Card {
 	return api.Card{
 		Title:  sanitize.Plain(c.Command),
 		Badges: []api.Badge{state},
-		Facts:  known(p.timeFact("Since", c.Started)),
+		Facts:  nonEmptyFacts(p.timeFact("Since", c.Started)),
 		Lines:  p.translateAll(c.RunBy()),
-		Acts:   []api.Act{p.operationAct("Cancel the command", manager.Cancel{ID: c.ID}, "", "")},
+		Acts:   []api.Act{p.operationAction("Cancel the command", manager.Cancel{ID: c.ID}, "", "")},
 	}
 }

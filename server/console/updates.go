@@ -19,7 +19,7 @@ const (
 	journalInterval = 200 * time.Millisecond
 	// heartbeatInterval is the longest time between two updates. assets/connection.js relies on it to detect a
 	// connection that was lost silently.
-	heartbeat = 2 * time.Second
+	heartbeatInterval = 2 * time.Second
 )
 
 // These constants limit the number of journal entries in one update.
@@ -52,15 +52,15 @@ func (v Views) Follow(ctx context.Context, q api.ConsoleQuery, send func(api.Con
 	})
 	defer stop()
 
-	var last shown
+	var last pageState
 	var compared time.Time
 	for {
 		var u api.ConsoleUpdate
 		app := v.Present()
-		due := app.Version != last.app.Version || time.Since(compared) >= heartbeat-journalInterval
+		due := app.Version != last.app.Version || time.Since(compared) >= heartbeatInterval-journalInterval
 		if due {
-			now := shown{app, p.summary(app, address()), p.rows(app)}
-			u = now.since(last)
+			now := pageState{app, p.summaryCard(app, address()), p.instanceRows(app)}
+			u = now.changesSince(last)
 			last = now
 			compared = time.Now()
 		}
@@ -95,23 +95,23 @@ func (v Views) awaitChange(ctx context.Context, version uint64) bool {
 }
 
 // pageState is the state of the application that has been sent to a page.
-type shown struct {
+type pageState struct {
 	app     api.App
 	summary api.Card
 	rows    []api.InstanceRow // nil before the first update
 }
 
 // changesSince returns the update that takes a page from the state previous to the state s.
-func (s shown) since(last shown) (u api.ConsoleUpdate) {
-	if !reflect.DeepEqual(s.summary, last.summary) {
+func (s pageState) changesSince(previous pageState) (u api.ConsoleUpdate) {
+	if !reflect.DeepEqual(s.summary, previous.summary) {
 		u.Summary = &s.summary
 	}
 
 	samePath := func(a, b api.InstanceRow) bool { return a.Path == b.Path }
-	u.All = last.rows == nil || !slices.EqualFunc(s.rows, last.rows, samePath)
-	u.Model = u.All || s.app.Graph != last.app.Graph || !reflect.DeepEqual(s.app.Instances, last.app.Instances)
+	u.All = previous.rows == nil || !slices.EqualFunc(s.rows, previous.rows, samePath)
+	u.Model = u.All || s.app.Graph != previous.app.Graph || !reflect.DeepEqual(s.app.Instances, previous.app.Instances)
 	for i, row := range s.rows {
-		if u.All || row != last.rows[i] {
+		if u.All || row != previous.rows[i] {
 			u.Rows = append(u.Rows, row)
 		}
 	}

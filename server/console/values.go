@@ -16,7 +16,7 @@ import (
 const maxImports = 50
 
 // valueCards returns the cards with the imports and the exports of an instance. Empty cards are omitted.
-func (p presenter) values(app api.App, s manager.Status) []api.Card {
+func (p presenter) valueCards(app api.App, s manager.Status) []api.Card {
 	imports := api.Card{Title: p.Translate("[[heading]]Imports")}
 	exports := api.Card{Title: p.Translate(present.ExportsTitle(s))}
 
@@ -25,7 +25,7 @@ func (p presenter) values(app api.App, s manager.Status) []api.Card {
 		lines := []string{p.Translate(i18n.Textf("from %s", i.Path))}
 		for _, v := range i.Vars {
 			_, name := model.SplitName(v.Name)
-			shown := shownValue(v, redactor.Hides(i.Path, v, i.Vars))
+			shown := displayValue(v, redactor.Hides(i.Path, v, i.Vars))
 			lines = append(lines, p.Translate(i18n.Textf("%s = %s", name, shown)))
 		}
 
@@ -46,7 +46,7 @@ func (p presenter) values(app api.App, s manager.Status) []api.Card {
 	}
 
 	for _, v := range exportsOf(app, s.Path) {
-		shown := shownValue(v, redactor.Hides(s.Path, v, nil))
+		shown := displayValue(v, redactor.Hides(s.Path, v, nil))
 		exports.Facts = append(exports.Facts, p.fact(i18n.Raw(v.Name), p.Translate(shown)))
 	}
 
@@ -71,7 +71,7 @@ func exportsOf(app api.App, path string) []model.Variable {
 
 // displayValue returns the text to show for a variable: its value, or a placeholder if the value is hidden, empty or
 // not known yet.
-func shownValue(v model.Variable, hidden bool) i18n.Text {
+func displayValue(v model.Variable, hidden bool) i18n.Text {
 	switch {
 	case hidden:
 		return "(hidden)"

@@ -38,21 +38,25 @@ func (v Views) Page(ctx context.Context, q api.PageQuery) (page api.Page, err er
 
 	switch q.View {
 	case api.ApplicationsPage:
-		page.Sections = p.applications()
+		page.Sections = p.applicationsPage()
 	case api.InstancePage:
-		page.Sections, err = p.instance(q.Path)
+		page.Sections, err = p.instancePage(q.Path)
 	case api.PlanPage:
-		page.Sections, err = p.plan(ctx, api.PlanQuery{Back: q.Release != 0, Release: q.Release, Restart: q.Restart})
+		page.Sections, err = p.planPage(ctx, api.PlanQuery{
+			Back:    q.Release != 0,
+			Release: q.Release,
+			Restart: q.Restart,
+		})
 	case api.RolloutPage:
-		page.Sections, err = p.releases()
+		page.Sections, err = p.releasesPage()
 	case api.DiffPage:
-		page.Sections, err = p.diff(ctx, api.DiffQuery{From: q.From, Release: q.Release})
+		page.Sections, err = p.diffPage(ctx, api.DiffQuery{From: q.From, Release: q.Release})
 	case api.RulesPage:
-		page.Sections = p.automation(v.Present().Automation)
+		page.Sections = p.automationPage(v.Present().Automation)
 	case api.CostsPage:
-		page.Sections, err = p.costs(ctx)
+		page.Sections, err = p.costsPage(ctx)
 	case api.DriftPage:
-		page.Sections, err = p.drifts(ctx)
+		page.Sections, err = p.driftPage(ctx)
 	default:
 		err = api.ErrBadRequest.Errorf("there is no view %q", q.View)
 	}
@@ -63,11 +67,11 @@ func (v Views) Page(ctx context.Context, q api.PageQuery) (page api.Page, err er
 // presenter builds the console's views for one user, with that user's language, time zone and role.
 type presenter struct {
 	Views
-	lang    diag.Language
-	zone    *time.Location
-	grant   api.Grant
-	site    []string // the command-line flag that selects the deployment
-	confirm string   // what the user must type to confirm an action that has a warning
+	lang        diag.Language
+	zone        *time.Location
+	grant       api.Grant
+	siteFlag    []string // the command-line flag that selects the deployment
+	confirmName string   // what the user must type to confirm an action that has a warning
 }
 
 // presenterFor returns the presenter for the user of a request. It fails for an unsupported language.
@@ -77,12 +81,12 @@ func (v Views) presenterFor(ctx context.Context, l api.Locale) (presenter, error
 		p.grant = grant
 	}
 
-	p.site = []string{"--site", v.Name}
+	p.siteFlag = []string{"--site", v.Name}
 	// These commands are meant to be run in the application's folder, because the manager does not know where users
 	// keep it.
 	if v.Environment != "" {
-		p.site = []string{"--at", v.Environment}
-		p.confirm = v.Environment
+		p.siteFlag = []string{"--at", v.Environment}
+		p.confirmName = v.Environment
 	}
 
 	switch l.Lang {
@@ -110,7 +114,7 @@ func (p presenter) translateAll(texts ...i18n.Text) (lines []string) {
 }
 
 // formatTime returns the time of day in the user's time zone.
-func (p presenter) clock(t time.Time) string { return t.In(p.zone).Format(time.TimeOnly) }
+func (p presenter) formatTime(t time.Time) string { return t.In(p.zone).Format(time.TimeOnly) }
 
 func (p presenter) badge(tone api.Tone, label i18n.Text) api.Badge {
 	return api.Badge{Tone: tone, Label: p.Translate(label)}
@@ -125,7 +129,7 @@ func (p presenter) timeFact(name i18n.Text, t time.Time) api.Fact {
 }
 
 // nonEmptyFacts returns the facts that have a text or a time.
-func known(facts ...api.Fact) []api.Fact {
+func nonEmptyFacts(facts ...api.Fact) []api.Fact {
 	return slices.DeleteFunc(facts, func(f api.Fact) bool { return f.Text == "" && f.Time.IsZero() })
 }
 
@@ -136,29 +140,29 @@ func (p presenter) linkTo(title i18n.Text, to url.Values) api.PageLink {
 }
 
 // actionSpec describes an api.Act before it is translated and gets its request.
-type act struct {
+type actionSpec struct {
 	// disabledReason is "" for an available action
-	title, warning, off i18n.Text
-	command, confirm    string
+	title, warning, disabledReason i18n.Text
+	command, confirmName           string
 }
 
 // newAction returns the translated action that sends q to route. The action is disabled if the user lacks the role that
 // the route requires.
-func offer[Q, V any](p presenter, route api.Route[Q, V], q Q, a act) api.Act {
+func newAction[Q, V any](p presenter, route api.Route[Q, V], q Q, a actionSpec) api.Act {
 	if !p.grant.Role.Includes(route.Role) {
-		a.off = i18n.Textf("this needs the role %s, and yours is %s", route.Role, p.grant.Role)
+		a.disabledReason = i18n.Textf("this needs the role %s, and yours is %s", route.Role, p.grant.Role)
 	}
 	if a.warning != "" {
-		a.confirm = p.confirm
+		a.confirmName = p.confirmName
 	}
 
 	body, _ := json.Marshal(q) // parameters are plain values
 	return api.Act{
 		Title:   p.Translate(a.title),
 		Warning: p.Translate(a.warning),
-		Off:     p.Translate(a.off),
+		Off:     p.Translate(a.disabledReason),
 		Command: a.command,
-		Confirm: a.confirm,
+		Confirm: a.confirmName,
 		Route:   strings.TrimPrefix(route.Path, api.Prefix),
 		Body:    string(body),
 	}
@@ -166,20 +170,20 @@ func offer[Q, V any](p presenter, route api.Route[Q, V], q Q, a act) api.Act {
 
 // These warnings are shown before an action is executed.
 const (
-	stops    i18n.Text = "This stops the instance and what runs on it. Instances that need it may stop too."
-	stopsAll i18n.Text = "This stops all software of the application. Its machines keep running."
-	restarts i18n.Text = "This stops the instance and what runs on it, then starts them. Instances that need it may stop too."
-	applies  i18n.Text = "This executes the steps of the plan. Some of them stop instances that are running."
-	promotes i18n.Text = "The rollout passes this gate and goes on to the next one, or to its end. Its steps may stop instances."
-	resumes  i18n.Text = "The rollout goes on, and repeats a step that failed. Its steps may stop instances."
-	deletes  i18n.Text = "Undeploy recipes may delete data, and the disks of removed machines are lost."
+	warnStop    i18n.Text = "This stops the instance and what runs on it. Instances that need it may stop too."
+	warnStopAll i18n.Text = "This stops all software of the application. Its machines keep running."
+	warnRestart i18n.Text = "This stops the instance and what runs on it, then starts them. Instances that need it may stop too."
+	warnApply   i18n.Text = "This executes the steps of the plan. Some of them stop instances that are running."
+	warnPromote i18n.Text = "The rollout passes this gate and goes on to the next one, or to its end. Its steps may stop instances."
+	warnResume  i18n.Text = "The rollout goes on, and repeats a step that failed. Its steps may stop instances."
+	warnDelete  i18n.Text = "Undeploy recipes may delete data, and the disks of removed machines are lost."
 )
 
 // operationAction returns the action that sends an operation to the manager.
-func (p presenter) operationAct(title i18n.Text, op manager.Op, warning, off i18n.Text) api.Act {
+func (p presenter) operationAction(title i18n.Text, op manager.Op, warning, disabledReason i18n.Text) api.Act {
 	q, err := api.RequestFor(op)
 	if err != nil {
-		off = cmp.Or(off, i18n.FromError(err))
+		disabledReason = cmp.Or(disabledReason, i18n.FromError(err))
 	}
 
 	verbs, path, hasPath := strings.Cut(operation.Words(op), " /")
@@ -188,11 +192,16 @@ func (p presenter) operationAct(title i18n.Text, op manager.Op, warning, off i18
 		words = append(words, "/"+path)
 	}
 
-	command := p.command("do", words...)
-	return offer(p, api.PostOperation, q, act{title: title, command: command, warning: warning, off: off})
+	command := p.commandLine("do", words...)
+	return newAction(p, api.PostOperation, q, actionSpec{
+		title:          title,
+		command:        command,
+		warning:        warning,
+		disabledReason: disabledReason,
+	})
 }
 
 // commandLine returns a roboconf command line, with the flag that selects this deployment.
-func (p presenter) command(verb string, arguments ...string) string {
-	return shellword.Join(slices.Concat([]string{"roboconf", verb}, p.site, arguments)...)
+func (p presenter) commandLine(verb string, arguments ...string) string {
+	return shellword.Join(slices.Concat([]string{"roboconf", verb}, p.siteFlag, arguments)...)
 }

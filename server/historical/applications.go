@@ -13,21 +13,21 @@ import (
 )
 
 // applicationJSON is an application in the JSON format of the Java platform.
-type applicationForm struct {
-	commonForm
+type applicationJSON struct {
+	commonJSON
 	Template string `json:"tplName,omitempty"`
 	Version  string `json:"tplVersion,omitempty"`
 	Prefix   string `json:"tplEep,omitempty"`
 	Info     string `json:"info,omitempty"`
 }
 
-func (h *handler) applicationForm(a application) applicationForm {
-	f := applicationForm{Template: a.Template.Name, Version: a.Template.Version, Prefix: a.ExportsPrefix}
+func (h *handler) toApplicationJSON(a application) applicationJSON {
+	f := applicationJSON{Template: a.Template.Name, Version: a.Template.Version, Prefix: a.ExportsPrefix}
 	f.Name = a.Name
 	f.DisplayName = a.running.Title()
 	f.Description = a.Description
 	f.Icon = iconPath(h.applicationIcon(a), a.Name)
-	f.Info = info(a.Statuses)
+	f.Info = healthInfo(a.Statuses)
 	f.setExternals(a.Graph, a.ExportsPrefix, a.Exports)
 
 	return f
@@ -35,7 +35,7 @@ func (h *handler) applicationForm(a application) applicationForm {
 
 // healthInfo summarizes an application by its first deployed root instance: "warn" if that has a problem, otherwise
 // "ok". It returns "" if no root instance is deployed.
-func info(list []manager.Status) string {
+func healthInfo(list []manager.Status) string {
 	for _, st := range list {
 		switch {
 		case model.Parent(st.Path) != "", st.State == lifecycle.NotDeployed:
@@ -50,10 +50,10 @@ func info(list []manager.Status) string {
 }
 
 func listApplications(c *call) error {
-	var list []applicationForm
+	var list []applicationJSON
 	for _, a := range c.applications() {
-		if c.matches("name", a.Name) {
-			list = append(list, c.applicationForm(a))
+		if c.matchesFilter("name", a.Name) {
+			list = append(list, c.toApplicationJSON(a))
 		}
 	}
 	return replyList(c, list)
@@ -61,20 +61,20 @@ func listApplications(c *call) error {
 
 // createApplication creates an application from a template, and writes the current preferences into its folder.
 func createApplication(c *call) error {
-	f, err := readJSON[applicationForm](c)
+	f, err := readJSON[applicationJSON](c)
 	if err = cmp.Or(err, c.checkAuthor()); err != nil {
 		return err
 	}
 
-	c.changing.Lock()
-	defer c.changing.Unlock()
+	c.changeMu.Lock()
+	defer c.changeMu.Unlock()
 
-	t, err := c.template(f.Template, f.Version)
+	t, err := c.findTemplate(f.Template, f.Version)
 	if err != nil {
 		return err
 	}
 
-	s, err := c.settings()
+	s, err := c.readSettings()
 	if err = cmp.Or(err, c.checkBroker()); err != nil {
 		return notStored.wrap(err)
 	}
@@ -88,12 +88,12 @@ func createApplication(c *call) error {
 		return notStored.wrap(errors.Join(err, d.Delete(c.ctx())))
 	}
 
-	a, err := c.application(d.Name)
+	a, err := c.findApplication(d.Name)
 	if err != nil {
 		return err
 	}
 
-	return reply(c, c.applicationForm(a))
+	return replyJSON(c, c.toApplicationJSON(a))
 }
 
 // deleteApplication deletes an application and its icon. Only an admin may delete an application that was not uploaded.
@@ -106,7 +106,7 @@ func deleteApplication(c *call, a application) error {
 		return err
 	}
 
-	return c.audit("delete the application "+a.Name, func() error {
+	return c.runAudited("delete the application "+a.Name, func() error {
 		if err := a.running.Delete(c.ctx()); err != nil {
 			return err
 		}
@@ -115,11 +115,11 @@ func deleteApplication(c *call, a application) error {
 }
 
 // shutdownApplication undeploys all instances of an application.
-func shutdown(c *call, a application) error { return c.operate(a, manager.UndeployAll{}) }
+func shutdownApplication(c *call, a application) error { return c.operate(a, manager.UndeployAll{}) }
 
 // setDescription replaces the description of an application with the request body.
-func describe(c *call, a application) error {
-	text, err := c.body()
+func setDescription(c *call, a application) error {
+	text, err := c.readBody()
 	if err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func resynchronize(c *call, a application) error {
 	return c.operate(a, manager.Resync{})
 }
 
-type bindingForm struct {
+type bindingJSON struct {
 	Name  string `json:"name"`
 	Bound bool   `json:"bound"`
 }
@@ -142,38 +142,38 @@ type bindingForm struct {
 // listBindings lists, for each external prefix that an application imports, the applications that can provide it and
 // whether they are bound.
 func listBindings(c *call, a application) error {
-	all := map[string][]bindingForm{}
+	all := map[string][]bindingJSON{}
 	for _, e := range a.running.Externals() {
-		all[e.Prefix] = []bindingForm{}
+		all[e.Prefix] = []bindingJSON{}
 		for _, name := range slices.Sorted(slices.Values(slices.Concat(e.Bound, e.Others))) {
-			all[e.Prefix] = append(all[e.Prefix], bindingForm{name, slices.Contains(e.Bound, name)})
+			all[e.Prefix] = append(all[e.Prefix], bindingJSON{name, slices.Contains(e.Bound, name)})
 		}
 	}
 
-	return reply(c, all)
+	return replyJSON(c, all)
 }
 
 // addBinding binds one more application to an external prefix.
-func bind(c *call, a application) error {
+func addBinding(c *call, a application) error {
 	return c.changeBinding(a, func(bound []string) []string { return append(bound, c.query.Get("bound-app")) })
 }
 
 // removeBinding unbinds one application from an external prefix.
-func unbind(c *call, a application) error {
+func removeBinding(c *call, a application) error {
 	return c.changeBinding(a, func(bound []string) []string {
 		return slices.DeleteFunc(bound, func(name string) bool { return name == c.query.Get("bound-app") })
 	})
 }
 
 // replaceBindings replaces all applications that are bound to an external prefix.
-func rebind(c *call, a application) error {
+func replaceBindings(c *call, a application) error {
 	return c.changeBinding(a, func([]string) []string { return c.query["app"] })
 }
 
 // changeBinding applies change to the list of applications that are bound to the prefix in the parameter bound-tpl.
 func (c *call) changeBinding(a application, change func(bound []string) []string) error {
-	c.changing.Lock()
-	defer c.changing.Unlock()
+	c.changeMu.Lock()
+	defer c.changeMu.Unlock()
 	now, _ := c.manager().App(a.Name)
 	prefix := c.query.Get("bound-tpl")
 	return c.operate(a, manager.Bind{Prefix: prefix, Apps: change(slices.Clone(now.Bindings[prefix]))})

@@ -11,27 +11,27 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-type associationForm struct {
+type associationJSON struct {
 	Path      string     `json:"path"`
 	Component string     `json:"component,omitempty"`
-	Target    targetForm `json:"desc,omitzero"`
+	Target    targetJSON `json:"desc,omitzero"`
 }
 
 // listAssociations lists the target associations of an application: first the default target, then the target of each
 // machine, then the target of each machine component (RA-33).
 func listAssociations(c *call) error {
 	name := c.req.PathValue("name")
-	return replyState(c, func(m *manager.Manager) []associationForm {
+	return replyState(c, func(m *manager.Manager) []associationJSON {
 		g := m.Graph(name)
 		associations := m.Associations(name)
-		chosen := map[string]targetForm{}
+		chosen := map[string]targetJSON{}
 
 		if g == nil {
 			return nil
 		}
 
 		for _, t := range m.Targets() {
-			form := targetFormOf(t, associations)
+			form := toTargetJSON(t, associations)
 			for _, a := range associations {
 				if a.Target == t.ID {
 					chosen[a.Element] = form
@@ -39,16 +39,16 @@ func listAssociations(c *call) error {
 			}
 		}
 
-		list := []associationForm{{Target: chosen[""]}}
+		list := []associationJSON{{Target: chosen[""]}}
 		for _, st := range m.Statuses(name) {
 			if st.Machine {
-				list = append(list, associationForm{st.Path, st.Component, chosen[st.Path]})
+				list = append(list, associationJSON{st.Path, st.Component, chosen[st.Path]})
 			}
 		}
 
 		for _, component := range g.Components() {
 			if element := "@" + component.Name; g.IsMachine(component) {
-				list = append(list, associationForm{Path: element, Target: chosen[element]})
+				list = append(list, associationJSON{Path: element, Target: chosen[element]})
 			}
 		}
 
@@ -56,7 +56,7 @@ func listAssociations(c *call) error {
 	})
 }
 
-type usageForm struct {
+type usageJSON struct {
 	Name        string `json:"name"`
 	Version     string `json:"version,omitempty"`
 	Qualifier   string `json:"qualifier,omitempty"` // RA-42
@@ -65,11 +65,11 @@ type usageForm struct {
 }
 
 // targetUsage returns the applications and templates that use or reference the target with the given id.
-func usageOf(m *manager.Manager, id string) (list []usageForm) {
+func targetUsage(m *manager.Manager, id string) (list []usageJSON) {
 	refers := func(a manager.Association) bool { return a.Target == id }
 	machines := m.Users(id)
 	for _, name := range m.Apps() {
-		f := usageForm{Name: name, Referencing: slices.ContainsFunc(m.Associations(name), refers)}
+		f := usageJSON{Name: name, Referencing: slices.ContainsFunc(m.Associations(name), refers)}
 		f.Using = slices.ContainsFunc(machines, func(machine manager.Machine) bool { return machine.App == name })
 		if f.Using || f.Referencing {
 			list = append(list, f)
@@ -78,7 +78,7 @@ func usageOf(m *manager.Manager, id string) (list []usageForm) {
 
 	for _, t := range m.Templates() {
 		if slices.ContainsFunc(m.TemplateAssociations(t), refers) {
-			list = append(list, usageForm{Name: t.Name, Version: t.Version, Qualifier: t.Version, Referencing: true})
+			list = append(list, usageJSON{Name: t.Name, Version: t.Version, Qualifier: t.Version, Referencing: true})
 		}
 	}
 
@@ -87,56 +87,58 @@ func usageOf(m *manager.Manager, id string) (list []usageForm) {
 
 func listUsage(c *call) error {
 	id := c.req.PathValue("id")
-	return replyState(c, func(m *manager.Manager) []usageForm { return usageOf(m, id) })
+	return replyState(c, func(m *manager.Manager) []usageJSON { return targetUsage(m, id) })
 }
 
 // appOrTemplate is a template if the field template is set, and otherwise an application.
-type owner struct {
+type appOrTemplate struct {
 	app      application
 	template *template.Template
 }
 
 // findAppOrTemplate returns the template with the given name and version. If version is "", it returns the application
 // with that name.
-func (h *handler) owner(name, version string) (o owner, err error) {
+func (h *handler) findAppOrTemplate(name, version string) (o appOrTemplate, err error) {
 	if version == "" {
-		o.app, err = h.application(name)
+		o.app, err = h.findApplication(name)
 	} else {
-		o.template, err = h.template(name, version)
+		o.template, err = h.findTemplate(name, version)
 	}
 	return o, err
 }
 
 // appOrTemplateInQuery returns the application or template that the parameters name and qualifier identify.
-func (c *call) ownerInQuery() (owner, error) {
-	o, err := c.owner(c.query.Get("name"), c.query.Get("qualifier"))
+func (c *call) appOrTemplateInQuery() (appOrTemplate, error) {
+	o, err := c.findAppOrTemplate(c.query.Get("name"), c.query.Get("qualifier"))
 	return o, badElement.wrap(err)
 }
 
 // templateID returns the ID of the template, or the zero value for an application.
-func (o owner) templateID() (none manager.TemplateID) {
+func (o appOrTemplate) templateID() (none manager.TemplateID) {
 	if o.template == nil {
 		return none
 	}
 	return manager.TemplateID(o.template.ID)
 }
 
-func (o owner) String() string { return cmp.Or(o.app.Name, "the template "+o.templateID().String()) }
+func (o appOrTemplate) String() string {
+	return cmp.Or(o.app.Name, "the template "+o.templateID().String())
+}
 
 // setAssociation associates a target with an application or a template, or with one of its instances or components.
 // With bind=false, it removes the association.
-func associate(c *call) error {
-	c.changing.Lock()
-	defer c.changing.Unlock()
+func setAssociation(c *call) error {
+	c.changeMu.Lock()
+	defer c.changeMu.Unlock()
 
-	o, err := c.ownerInQuery()
+	o, err := c.appOrTemplateInQuery()
 	if err = cmp.Or(err, c.checkAuthor()); err != nil {
 		return err
 	}
 
 	op := manager.Associate{Element: c.query.Get("elt"), Template: o.templateID()}
-	if c.flag("bind") { // otherwise the id is ignored (RA-40)
-		t, err := c.target(c.req.PathValue("id"))
+	if c.boolParam("bind") { // otherwise the id is ignored (RA-40)
+		t, err := c.findTarget(c.req.PathValue("id"))
 		if err == nil && deployment.IsOwnTarget(t.ID) {
 			err = fmt.Errorf("%w; a machine gets it by bind=false", ownTargetError(t.ID))
 		}
@@ -157,16 +159,21 @@ func associate(c *call) error {
 		})
 	}
 
-	return c.manage(action, op)
+	return c.operateGlobally(action, op)
 }
 
 // setHint adds or removes the hint that offers a target to an application or a template.
-func hint(c *call) error {
-	o, err := c.ownerInQuery()
+func setHint(c *call) error {
+	o, err := c.appOrTemplateInQuery()
 	if err != nil {
 		return err
 	}
 
-	op := manager.Hint{Target: c.req.PathValue("id"), App: o.app.Name, Template: o.templateID(), Off: !c.flag("bind")}
-	return c.manage(fmt.Sprintf("set the hint of the target %q for %s to %t", op.Target, o, !op.Off), op)
+	op := manager.Hint{
+		Target:   c.req.PathValue("id"),
+		App:      o.app.Name,
+		Template: o.templateID(),
+		Off:      !c.boolParam("bind"),
+	}
+	return c.operateGlobally(fmt.Sprintf("set the hint of the target %q for %s to %t", op.Target, o, !op.Off), op)
 }

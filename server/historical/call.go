@@ -22,8 +22,8 @@ import (
 
 // These constants limit the size of request bodies, in bytes.
 const (
-	maxText     = 1 << 20 // JSON, properties, an icon, an archive of targets
-	maxTemplate = 256 << 20
+	maxBodySize     = 1 << 20 // JSON, properties, an icon, an archive of targets
+	maxTemplateSize = 256 << 20
 )
 
 // call is one HTTP request together with its response.
@@ -37,17 +37,17 @@ type call struct {
 func (c *call) ctx() context.Context { return c.req.Context() }
 
 // boolParam returns a query parameter as a boolean. As in Java, only "true" in any letter case is true.
-func (c *call) flag(name string) bool { return strings.EqualFold(c.query.Get(name), "true") }
+func (c *call) boolParam(name string) bool { return strings.EqualFold(c.query.Get(name), "true") }
 
 // readBody returns the request body as text, whatever content type the client announces (RA-5).
-func (c *call) body() (string, error) {
+func (c *call) readBody() (string, error) {
 	var text strings.Builder
-	err := copyAtMost(&text, c.req.Body, maxText)
+	err := copyAtMost(&text, c.req.Body, maxBodySize)
 	return text.String(), err
 }
 
 func readJSON[V any](c *call) (value V, _ error) {
-	text, err := c.body()
+	text, err := c.readBody()
 	if err == nil {
 		err = json.Unmarshal([]byte(text), &value)
 	}
@@ -60,8 +60,8 @@ func readJSON[V any](c *call) (value V, _ error) {
 }
 
 // copyFilePart copies the part "file" of a multipart form, and returns the file name that the client sent.
-func (c *call) file(to io.Writer, limit int64) (name string, _ error) {
-	c.req.Body = http.MaxBytesReader(c.w, c.req.Body, limit+maxText) // maxText leaves room for the other parts
+func (c *call) copyFilePart(to io.Writer, limit int64) (name string, _ error) {
+	c.req.Body = http.MaxBytesReader(c.w, c.req.Body, limit+maxBodySize) // maxBodySize leaves room for the other parts
 	form, err := c.req.MultipartReader()
 	for err == nil {
 		part, failed := form.NextPart()
@@ -89,13 +89,13 @@ func writeJSON[V any](w http.ResponseWriter, status int, value V) {
 	_, _ = w.Write(text) // the client may have disconnected
 }
 
-func reply[V any](c *call, value V) error {
+func replyJSON[V any](c *call, value V) error {
 	writeJSON(c.w, http.StatusOK, value)
 	return nil
 }
 
 // replyList responds with a JSON array, and never with null (RA-6).
-func replyList[V any](c *call, list []V) error { return reply(c, append([]V{}, list...)) }
+func replyList[V any](c *call, list []V) error { return replyJSON(c, append([]V{}, list...)) }
 
 func replyText(c *call, text string) error {
 	c.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
@@ -112,7 +112,7 @@ type application struct {
 func (h *handler) manager() *managerd.Manager { return h.deployment.Manager() }
 
 // findApplication returns the named application. It fails if the application does not exist or is damaged.
-func (h *handler) application(name string) (application, error) {
+func (h *handler) findApplication(name string) (application, error) {
 	app, _ := h.manager().App(name)
 	if app.Graph == nil {
 		return application{}, notFound.errorf("there is no application %q", name)
@@ -125,7 +125,7 @@ func (h *handler) application(name string) (application, error) {
 // applications returns the applications that are not damaged, sorted by name.
 func (h *handler) applications() (list []application) {
 	for _, app := range h.manager().Apps() {
-		if a, err := h.application(app.Name); err == nil {
+		if a, err := h.findApplication(app.Name); err == nil {
 			list = append(list, a)
 		}
 	}
@@ -133,9 +133,9 @@ func (h *handler) applications() (list []application) {
 }
 
 // withApp returns a handler that finds the application named in the URL path, and passes it to answer.
-func onApp(answer func(*call, application) error) func(*call) error {
+func withApp(answer func(*call, application) error) func(*call) error {
 	return func(c *call) error {
-		a, err := c.application(c.req.PathValue("name"))
+		a, err := c.findApplication(c.req.PathValue("name"))
 		if err != nil {
 			return err
 		}
@@ -144,11 +144,11 @@ func onApp(answer func(*call, application) error) func(*call) error {
 }
 
 // withAppList is like withApp for a handler that returns a list. For an unknown application, the list is empty (RA-6).
-func appList[V any](list func(*call, application) []V) func(*call) error {
+func withAppList[V any](list func(*call, application) []V) func(*call) error {
 	return func(c *call) error {
-		a, err := c.application(c.req.PathValue("name"))
+		a, err := c.findApplication(c.req.PathValue("name"))
 		if err != nil {
-			return reply(c, []V{})
+			return replyJSON(c, []V{})
 		}
 		return replyList(c, list(c, a))
 	}
@@ -169,7 +169,7 @@ func (c *call) operateAs(action string, a application, op manager.Op) error {
 
 // runAudited calls do for an action that belongs to no application, and logs it among the actions of the oldest
 // application.
-func (c *call) audit(action string, do func() error) error {
+func (c *call) runAudited(action string, do func() error) error {
 	oldest, err := c.deployment.Of(c.deployment.Current().Stored.Name)
 	if err != nil {
 		return err
@@ -179,8 +179,8 @@ func (c *call) audit(action string, do func() error) error {
 
 // operateGlobally executes an operation that belongs to no application. It waits for the result even if the client
 // disconnects.
-func (c *call) manage(action string, op manager.Op) error {
-	return c.audit(action, func() error {
+func (c *call) operateGlobally(action string, op manager.Op) error {
+	return c.runAudited(action, func() error {
 		_, err := c.manager().Do(context.WithoutCancel(c.ctx()), "", op)
 		return err
 	})

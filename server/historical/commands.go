@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	commandDir = "commands/"
-	commandExt = ".commands"
-	runRecord  = "command" // the kind of history record for a command that was run
+	commandDir    = "commands/"
+	commandExt    = ".commands"
+	runRecordKind = "command" // the kind of history record for a command that was run
 )
 
 func listCommands(_ *call, a application) (names []string) {
@@ -32,7 +32,7 @@ func listCommands(_ *call, a application) (names []string) {
 }
 
 // commandText returns the script of the named command.
-func (a application) command(name string) (string, error) {
+func (a application) commandText(name string) (string, error) {
 	for _, s := range a.Automation.Scripts {
 		if s.Name == commandDir+name+commandExt {
 			return s.Text, nil
@@ -43,7 +43,7 @@ func (a application) command(name string) (string, error) {
 
 // readCommand responds with the script of a command, or with 204 if there is none.
 func readCommand(c *call, a application) error {
-	if text, _ := a.command(strings.TrimSuffix(c.req.PathValue("command"), commandExt)); text != "" {
+	if text, _ := a.commandText(strings.TrimSuffix(c.req.PathValue("command"), commandExt)); text != "" {
 		return replyText(c, text)
 	}
 	c.w.WriteHeader(http.StatusNoContent)
@@ -52,11 +52,11 @@ func readCommand(c *call, a application) error {
 
 // executeCommand runs a command and responds when it has finished (RA-34). The command continues if the client
 // disconnects.
-func execute(c *call, a application) error {
+func executeCommand(c *call, a application) error {
 	op := manager.RunCommand{Command: strings.TrimSuffix(c.query.Get("command-name"), commandExt)}
 	op.By = api.CallerOf(c.ctx()).Name
 
-	_, err := a.command(op.Command)
+	_, err := a.commandText(op.Command)
 	if err = cmp.Or(err, c.confirm(c.ctx(), a.running.Current().Record, op)); err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func execute(c *call, a application) error {
 			return nil
 		}
 
-		switch last, err := c.manager().History(store.Query{Kind: runRecord, Operation: id, Limit: 1}); {
+		switch last, err := c.manager().History(store.Query{Kind: runRecordKind, Operation: id, Limit: 1}); {
 		// The commands that this command executes have the same id.
 		case len(last) == 0 || last[0].Run.Origin == manager.FromCommand:
 			return err
@@ -109,7 +109,7 @@ const (
 )
 
 // runJSON is one run of a command in the history. Its times are in milliseconds.
-type runForm struct {
+type runJSON struct {
 	Application string         `json:"app"`
 	Command     string         `json:"cmd"`
 	Details     string         `json:"details,omitempty"` // the job, rule, command or token that ran it
@@ -120,12 +120,12 @@ type runForm struct {
 }
 
 // commandRuns returns the command runs in the history, in the order in which they finished.
-func (c *call) runs() (list []runForm, _ error) {
-	records, err := c.manager().History(store.Query{App: c.query.Get("name"), Kind: runRecord, Limit: math.MaxInt})
+func (c *call) commandRuns() (list []runJSON, _ error) {
+	records, err := c.manager().History(store.Query{App: c.query.Get("name"), Kind: runRecordKind, Limit: math.MaxInt})
 	for _, r := range slices.Backward(records) {
 		run := r.Run
 		start := r.At.Add(-r.Run.Took)
-		f := runForm{r.App, run.Command, run.By, start.UnixMilli(), run.Took.Milliseconds(), runDone, run.Origin}
+		f := runJSON{r.App, run.Command, run.By, start.UnixMilli(), run.Took.Milliseconds(), runDone, run.Origin}
 		switch {
 		case run.Command == "":
 			continue
@@ -142,27 +142,27 @@ func (c *call) runs() (list []runForm, _ error) {
 }
 
 // positiveParam returns a query parameter as an integer, or fallback if it is not a positive integer.
-func (c *call) positive(name string, otherwise int) int {
+func (c *call) positiveParam(name string, fallback int) int {
 	if n, err := strconv.Atoi(c.query.Get(name)); err == nil && n > 0 {
 		return n
 	}
-	return otherwise
+	return fallback
 }
 
 // splitIntoPages splits the runs into pages of the size that the request asks for.
-func (c *call) pages(list []runForm) [][]runForm {
-	return slices.Collect(slices.Chunk(list, c.positive("itemsPerPage", 20)))
+func (c *call) splitIntoPages(list []runJSON) [][]runJSON {
+	return slices.Collect(slices.Chunk(list, c.positiveParam("itemsPerPage", 20)))
 }
 
 // listRuns responds with one page of the command history, sorted as the request asks.
 func listRuns(c *call) error {
-	list, err := c.runs()
+	list, err := c.commandRuns()
 	if err != nil {
 		return err
 	}
 
 	criterion := c.query.Get("sortingCriteria")
-	slices.SortStableFunc(list, func(x, y runForm) int {
+	slices.SortStableFunc(list, func(x, y runJSON) int {
 		switch criterion {
 		case "application":
 			return cmp.Compare(x.Application, y.Application)
@@ -181,20 +181,20 @@ func listRuns(c *call) error {
 		slices.Reverse(list)
 	}
 
-	pages := c.pages(list)
-	page := c.positive("page", 1)
+	pages := c.splitIntoPages(list)
+	page := c.positiveParam("page", 1)
 	if page <= len(pages) {
-		return reply(c, pages[page-1])
+		return replyJSON(c, pages[page-1])
 	}
 
-	return reply(c, []runForm{})
+	return replyJSON(c, []runJSON{})
 }
 
 // countPages responds with the number of pages of the command history.
 func countPages(c *call) error {
-	list, err := c.runs()
+	list, err := c.commandRuns()
 	if err != nil {
 		return err
 	}
-	return replyText(c, strconv.Itoa(len(c.pages(list))))
+	return replyText(c, strconv.Itoa(len(c.splitIntoPages(list))))
 }

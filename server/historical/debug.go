@@ -15,23 +15,23 @@ import (
 )
 
 const (
-	echoOperation = "echo" // marks the events that become text notifications
-	maxMessage    = 1000   // bytes
+	echoOperation  = "echo" // marks the events that become text notifications
+	maxMessageSize = 1000   // bytes
 )
 
 // echoMessage returns the text that a check should echo. The text must be one short line, because every timeline shows
 // it.
-func (c *call) message() (string, error) {
+func (c *call) echoMessage() (string, error) {
 	text := c.query.Get("message")
-	if len(text) > maxMessage || strings.ContainsFunc(text, unicode.IsControl) {
-		return "", fmt.Errorf("a message is one line of at most %d bytes, without control characters", maxMessage)
+	if len(text) > maxMessageSize || strings.ContainsFunc(text, unicode.IsControl) {
+		return "", fmt.Errorf("a message is one line of at most %d bytes, without control characters", maxMessageSize)
 	}
 	return text, nil
 }
 
 // pingManager checks that the manager is connected to its broker, and echoes the message as a notification.
-func checkManager(c *call) error {
-	text, err := c.message()
+func pingManager(c *call) error {
+	text, err := c.echoMessage()
 	if err = cmp.Or(err, c.checkBroker()); err != nil {
 		return err
 	}
@@ -43,16 +43,16 @@ func checkManager(c *call) error {
 // instanceInQuery returns the application that the request names, and its instance whose path is in the given
 // parameter.
 func (c *call) instanceInQuery(parameter string) (a application, st manager.Status, err error) {
-	if a, err = c.application(c.query.Get("application-name")); err == nil {
-		st, err = a.status(c.query.Get(parameter))
+	if a, err = c.findApplication(c.query.Get("application-name")); err == nil {
+		st, err = a.instanceStatus(c.query.Get(parameter))
 	}
 	return a, st, err
 }
 
 // pingAgent sends a message to the agent of a machine. The agent's echo arrives later as a notification.
-func checkAgent(c *call) error {
+func pingAgent(c *call) error {
 	a, st, err := c.instanceInQuery("scoped-instance-path")
-	text, invalid := c.message()
+	text, invalid := c.echoMessage()
 	if err = cmp.Or(err, invalid); err != nil {
 		return err
 	}
@@ -69,12 +69,12 @@ func checkAgent(c *call) error {
 	return replyText(c, "the message was sent; the echo comes as a notification")
 }
 
-type diagnosticForm struct {
+type diagnosticJSON struct {
 	Path         string           `json:"path"`
-	Dependencies []dependencyForm `json:"dependencies"`
+	Dependencies []dependencyJSON `json:"dependencies"`
 }
 
-type dependencyForm struct {
+type dependencyJSON struct {
 	Name     string `json:"name"`
 	Optional bool   `json:"optional,string"`
 	Resolved bool   `json:"resolved,string"`
@@ -82,18 +82,18 @@ type dependencyForm struct {
 
 // diagnoseImports lists the prefixes that an instance imports, and whether each is resolved. A prefix is optional if
 // all its variables are optional.
-func diagnose(g *model.Graph, st manager.Status) diagnosticForm {
-	list := []dependencyForm{}
+func diagnoseImports(g *model.Graph, st manager.Status) diagnosticJSON {
+	list := []dependencyJSON{}
 	for _, i := range g.Imports(g.Component(st.Component)) {
-		if at := slices.IndexFunc(list, func(d dependencyForm) bool { return d.Name == i.Prefix }); at >= 0 {
+		if at := slices.IndexFunc(list, func(d dependencyJSON) bool { return d.Name == i.Prefix }); at >= 0 {
 			list[at].Optional = list[at].Optional && i.Optional
 			continue
 		}
 		resolved := slices.ContainsFunc(st.Imports, func(held manager.Import) bool { return held.Prefix == i.Prefix })
-		list = append(list, dependencyForm{i.Prefix, i.Optional, resolved})
+		list = append(list, dependencyJSON{i.Prefix, i.Optional, resolved})
 	}
 
-	return diagnosticForm{st.Path, list}
+	return diagnosticJSON{st.Path, list}
 }
 
 func diagnoseInstance(c *call) error {
@@ -101,14 +101,14 @@ func diagnoseInstance(c *call) error {
 	if err != nil {
 		return err
 	}
-	return reply(c, diagnose(a.Graph, st))
+	return replyJSON(c, diagnoseImports(a.Graph, st))
 }
 
 func diagnoseApplication(c *call) error {
 	a, _ := c.manager().App(c.query.Get("application-name")) // RA-6
-	var list []diagnosticForm
+	var list []diagnosticJSON
 	for _, st := range a.Statuses {
-		list = append(list, diagnose(a.Graph, st))
+		list = append(list, diagnoseImports(a.Graph, st))
 	}
 
 	return replyList(c, list)

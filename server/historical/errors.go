@@ -38,7 +38,7 @@ var (
 	noBroker       = errorKind{http.StatusNotAcceptable, "REST_MESSAGING_ERROR"}
 	targetConflict = errorKind{http.StatusConflict, "REST_MNGMT_CONFLICT"}
 	commandFailed  = errorKind{http.StatusConflict, "REST_APP_EXEC_ERROR"}
-	internal       = errorKind{http.StatusInternalServerError, "REST_UNDETAILED_ERROR"}
+	internalError  = errorKind{http.StatusInternalServerError, "REST_UNDETAILED_ERROR"}
 	noSessions     = errorKind{http.StatusInternalServerError, "REST_AUTH_NO_MNGR"}
 	notSaved       = errorKind{http.StatusInternalServerError, "REST_SAVE_ERROR"}
 	notSent        = errorKind{http.StatusInternalServerError, "REST_MESSAGING_ERROR"}
@@ -67,7 +67,7 @@ func (k errorKind) errorf(format string, args ...any) error {
 }
 
 // errorJSON is the body of an error response (RA-8, D-8).
-type errorForm struct {
+type errorJSON struct {
 	Reason string   `json:"reason"`
 	Code   string   `json:"code"`
 	Help   string   `json:"help,omitempty"`
@@ -75,8 +75,8 @@ type errorForm struct {
 }
 
 // replyError responds with an error. kind is the default for an error that does not imply a kind of its own.
-func (c *call) fail(err error, kind errorKind) {
-	form := errorForm{Reason: err.Error()}
+func (c *call) replyError(err error, kind errorKind) {
+	form := errorJSON{Reason: err.Error()}
 	own, hasKind := errors.AsType[*statusError](err)
 	needed, untrusted := errors.AsType[*trust.Needed](err)
 	switch {

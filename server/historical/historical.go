@@ -33,15 +33,15 @@ type handler struct {
 	dir        string // holds the settings and icons
 	// changeMu is held by requests that read something and then change it. It is never held while a request body is
 	// read.
-	changing sync.Mutex
+	changeMu sync.Mutex
 }
 
 // New returns the handler for all paths that begin with /roboconf-. The caller has checked Host and Origin.
 func New(d *deployment.Running, guard *web.Guard, confirm Confirm) http.Handler {
 	h := &handler{deployment: d, guard: guard, confirm: confirm, mux: http.NewServeMux()}
 	h.dir = filepath.Join(d.Current().Dir, "historical")
-	for _, r := range routes() {
-		h.mux.HandleFunc(r.pattern(), func(w http.ResponseWriter, req *http.Request) { h.serve(r, w, req) })
+	for _, r := range allRoutes() {
+		h.mux.HandleFunc(r.pattern(), func(w http.ResponseWriter, req *http.Request) { h.serveRoute(r, w, req) })
 	}
 
 	return h
@@ -64,14 +64,14 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		return
 	}
 
-	h.serve(route{role: api.Reader, answer: func(c *call) error {
+	h.serveRoute(route{role: api.Reader, answer: func(c *call) error {
 		h.mux.ServeHTTP(c.w, c.req) // 404 or 405
 		return nil
 	}}, w, req)
 }
 
 // serveRoute authenticates a request, calls the handler of its route, and writes any error as the response.
-func (h *handler) serve(r route, w http.ResponseWriter, req *http.Request) {
+func (h *handler) serveRoute(r route, w http.ResponseWriter, req *http.Request) {
 	// ParseQuery drops a parameter with a semicolon, and undeploy-all without its path would undeploy everything.
 	query, malformed := url.ParseQuery(strings.ReplaceAll(req.URL.RawQuery, ";", "%3B"))
 	c := &call{handler: h, w: w, req: req, query: query}
@@ -80,7 +80,7 @@ func (h *handler) serve(r route, w http.ResponseWriter, req *http.Request) {
 		r.role = api.Anyone
 	}
 
-	err := c.admit(r.role)
+	err := c.authenticate(r.role)
 	switch {
 	case err != nil:
 		w.Header().Set("Connection", "close") // net/http would first wait for the rest of the body
@@ -92,7 +92,7 @@ func (h *handler) serve(r route, w http.ResponseWriter, req *http.Request) {
 	}
 
 	if err != nil {
-		c.fail(err, cmp.Or(r.refusal, internal))
+		c.replyError(err, cmp.Or(r.defaultErrorKind, internalError))
 	}
 }
 
@@ -107,12 +107,12 @@ var errOneApplication = errors.New("the historical interface needs a token for a
 
 // authenticate returns an error unless the request has a token or session with the given role for all applications. On
 // success, it replaces c.req with a request that carries the grant.
-func (c *call) admit(role api.Role) error {
+func (c *call) authenticate(role api.Role) error {
 	if role == api.Anyone {
 		return nil
 	}
 
-	req, err := c.guard.Admit(c.req, cmp.Or(web.Bearer(c.req), c.session()), role)
+	req, err := c.guard.Admit(c.req, cmp.Or(web.Bearer(c.req), c.sessionSecret()), role)
 	if err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func (c *call) admit(role api.Role) error {
 }
 
 // sessionSecret returns the session secret from the request's cookies, or "" if there is none.
-func (c *call) session() string {
+func (c *call) sessionSecret() string {
 	for _, name := range []string{sessionCookie, markerCookie} {
 		if cookie, err := c.req.Cookie(name); err == nil {
 			return cookie.Value
@@ -165,7 +165,7 @@ func logout(c *call) error {
 	c.setCookie(http.Cookie{Name: sessionCookie, MaxAge: -1, HttpOnly: true})
 
 	// an api.Error means that there was no session
-	if err := c.guard.Logout(c.session()); !errors.As(err, new(*api.Error)) {
+	if err := c.guard.Logout(c.sessionSecret()); !errors.As(err, new(*api.Error)) {
 		return err
 	}
 

@@ -37,7 +37,7 @@ func imageType(file string) string {
 }
 
 // imageFiles returns the paths of the files in dir that can be icons.
-func images(dir string) (files []string) {
+func imageFiles(dir string) (files []string) {
 	entries, _ := os.ReadDir(dir) // most of these folders do not exist
 	for _, e := range entries {
 		if e.Type().IsRegular() && imageType(e.Name()) != "" {
@@ -51,7 +51,7 @@ func images(dir string) (files []string) {
 // only image, or else the image named application.*.
 func findIcon(dirs ...string) string {
 	for _, dir := range dirs {
-		files := images(dir)
+		files := imageFiles(dir)
 		for _, file := range files {
 			if len(files) == 1 || strings.HasPrefix(filepath.Base(file), iconName+".") {
 				return file
@@ -90,7 +90,7 @@ func iconPath(file, owner string) string {
 }
 
 func readIcon(c *call) error {
-	o, err := c.owner(c.req.PathValue("name"), c.req.PathValue("qualifier"))
+	o, err := c.findAppOrTemplate(c.req.PathValue("name"), c.req.PathValue("qualifier"))
 	var name string
 	switch {
 	case err != nil:
@@ -120,17 +120,17 @@ func readIcon(c *call) error {
 
 func uploadIcon(c *call) error {
 	var image bytes.Buffer
-	name, err := c.file(&image, maxText)
+	name, err := c.copyFilePart(&image, maxBodySize)
 	if err != nil {
 		return badImage.wrap(err)
 	} else if imageType(name) == "" {
 		return badImage.errorf("%q has none of the extensions jpg, jpeg, gif, png and svg", name)
 	}
 
-	c.changing.Lock()
-	defer c.changing.Unlock()
+	c.changeMu.Lock()
+	defer c.changeMu.Unlock()
 
-	o, err := c.ownerInQuery()
+	o, err := c.appOrTemplateInQuery()
 	if err != nil {
 		return err
 	}
@@ -141,7 +141,7 @@ func uploadIcon(c *call) error {
 	}
 
 	file := filepath.Join(dir, iconName+strings.ToLower(filepath.Ext(name)))
-	err = c.audit("set the icon of "+o.String(), func() error { return saveIcon(file, image.Bytes()) })
+	err = c.runAudited("set the icon of "+o.String(), func() error { return saveIcon(file, image.Bytes()) })
 	if err != nil {
 		return err
 	}
@@ -157,7 +157,7 @@ func saveIcon(file string, image []byte) (err error) {
 		return err
 	}
 
-	for _, other := range images(filepath.Dir(file)) {
+	for _, other := range imageFiles(filepath.Dir(file)) {
 		if other != file {
 			err = errors.Join(err, os.Remove(other))
 		}

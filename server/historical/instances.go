@@ -27,14 +27,14 @@ const (
 	problemKey     = "last.problem"
 )
 
-type componentForm struct {
+type componentJSON struct {
 	Name      string `json:"name"`
 	Installer string `json:"installer,omitempty"`
 }
 
-func componentForms(g *model.Graph, components ...*model.Component) (list []componentForm) {
+func toComponentsJSON(g *model.Graph, components ...*model.Component) (list []componentJSON) {
 	for _, c := range components {
-		f := componentForm{c.Name, g.Installer(c)}
+		f := componentJSON{c.Name, g.Installer(c)}
 		if g.IsMachine(c) { // the installer may be written in any letter case
 			f.Installer = model.MachineInstaller
 		}
@@ -44,37 +44,37 @@ func componentForms(g *model.Graph, components ...*model.Component) (list []comp
 	return list
 }
 
-func listComponents(_ *call, a application) []componentForm {
-	return componentForms(a.Graph, a.Graph.Components()...)
+func listComponents(_ *call, a application) []componentJSON {
+	return toComponentsJSON(a.Graph, a.Graph.Components()...)
 }
 
 // listChildren lists the components that can be children of the named component, or the root components if no component
 // is named.
-func listChildren(c *call, a application) []componentForm {
+func listChildren(c *call, a application) []componentJSON {
 	if c.query.Get("component-name") == "" {
-		return componentForms(a.Graph, a.Graph.Roots()...)
+		return toComponentsJSON(a.Graph, a.Graph.Roots()...)
 	}
-	return c.related(a.Graph, a.Graph.Children)
+	return c.relatedComponents(a.Graph, a.Graph.Children)
 }
 
 // listAncestors lists the components that can host the named component.
-func listAncestors(c *call, a application) []componentForm {
-	return c.related(a.Graph, a.Graph.Ancestors)
+func listAncestors(c *call, a application) []componentJSON {
+	return c.relatedComponents(a.Graph, a.Graph.Ancestors)
 }
 
 // relatedComponents applies relation to the component that the request names. It returns nil for an unknown component.
-func (c *call) related(g *model.Graph, relation func(*model.Component) []*model.Component) []componentForm {
+func (c *call) relatedComponents(g *model.Graph, relation func(*model.Component) []*model.Component) []componentJSON {
 	if component := g.Component(c.query.Get("component-name")); component != nil {
-		return componentForms(g, relation(component)...)
+		return toComponentsJSON(g, relation(component)...)
 	}
 	return nil
 }
 
-type instanceForm struct {
+type instanceJSON struct {
 	Name      string            `json:"name"`
 	Path      string            `json:"path"`
 	Status    string            `json:"status"`
-	Component componentForm     `json:"component,omitzero"`
+	Component componentJSON     `json:"component,omitzero"`
 	Channels  []string          `json:"channels,omitempty"`
 	Exports   map[string]string `json:"exports,omitempty"`
 	Data      map[string]string `json:"data,omitempty"`
@@ -90,7 +90,7 @@ type instanceIndex struct {
 }
 
 // newInstanceIndex indexes the instances of an application. Unless showsValues is set, the index redacts hidden values.
-func indexOf(a api.App, showsValues bool) instanceIndex {
+func newInstanceIndex(a api.App, showsValues bool) instanceIndex {
 	x := instanceIndex{
 		app:       a.Name,
 		graph:     a.Graph,
@@ -109,8 +109,8 @@ func indexOf(a api.App, showsValues bool) instanceIndex {
 
 // toJSON returns the description of the instance at path. An unknown instance has only its name and path. Secrets in
 // exports remain references.
-func (x instanceIndex) form(path string) instanceForm {
-	f := instanceForm{Name: path[strings.LastIndexByte(path, '/')+1:], Path: path, Exports: map[string]string{}}
+func (x instanceIndex) toJSON(path string) instanceJSON {
+	f := instanceJSON{Name: path[strings.LastIndexByte(path, '/')+1:], Path: path, Exports: map[string]string{}}
 
 	i := x.instances[path]
 	st := x.statuses[path]
@@ -121,7 +121,7 @@ func (x instanceIndex) form(path string) instanceForm {
 	f.Status = st.State.String()
 	f.Channels = i.Channels
 
-	f.Data = masked(i.Data, nil)
+	f.Data = maskSecrets(i.Data, nil)
 	if x.redactor != nil {
 		f.Data = release.RedactValues(f.Data)
 	}
@@ -139,7 +139,7 @@ func (x instanceIndex) form(path string) instanceForm {
 	maps.DeleteFunc(f.Data, func(_, value string) bool { return value == "" })
 
 	if c := x.graph.Component(i.Component); c != nil {
-		f.Component = componentForms(x.graph, c)[0]
+		f.Component = toComponentsJSON(x.graph, c)[0]
 	}
 
 	for !st.Machine { // every root instance is a machine
@@ -162,7 +162,7 @@ func (x instanceIndex) form(path string) instanceForm {
 func (c *call) instancePath() string { return c.query.Get("instance-path") }
 
 // instanceStatus returns the status of the instance at path, or a 404 error.
-func (a application) status(path string) (manager.Status, error) {
+func (a application) instanceStatus(path string) (manager.Status, error) {
 	st, exists := a.Status(path)
 	if !exists {
 		return st, notFound.errorf("%s has no instance %q", a.Name, path)
@@ -171,13 +171,13 @@ func (a application) status(path string) (manager.Status, error) {
 }
 
 // listInstances lists the children of the instance in the request, or all its descendants with all-children=true.
-func listInstances(c *call, a application) (list []instanceForm) {
-	x := indexOf(a.App, release.MaySeeValues(c.ctx()))
+func listInstances(c *call, a application) (list []instanceJSON) {
+	x := newInstanceIndex(a.App, release.MaySeeValues(c.ctx()))
 	parent := c.instancePath()
-	all := c.flag("all-children")
+	all := c.boolParam("all-children")
 	for _, path := range slices.Sorted(maps.Keys(x.instances)) {
 		if model.Parent(path) == parent || (all && strings.HasPrefix(path, parent+"/")) {
-			list = append(list, x.form(path))
+			list = append(list, x.toJSON(path))
 		}
 	}
 
@@ -191,7 +191,7 @@ func changeState(c *call, a application) error {
 		return err
 	}
 
-	st, err := a.status(c.instancePath())
+	st, err := a.instanceStatus(c.instancePath())
 	if err != nil {
 		return err
 	}
@@ -234,12 +234,12 @@ func removeInstance(c *call, a application) error {
 // addInstance adds the posted instance below its parent. An instance with its own exports or data requires the author
 // role.
 func addInstance(c *call, a application) error {
-	f, err := readJSON[instanceForm](c)
+	f, err := readJSON[instanceJSON](c)
 	if err != nil {
 		return err
 	}
 
-	i, err := f.instance(a.Graph)
+	i, err := f.toInstance(a.Graph)
 	if err != nil {
 		return err
 	}
@@ -266,7 +266,7 @@ func addInstance(c *call, a application) error {
 
 // toInstance converts a posted instance to the model. An export that has the same value as in the component does not
 // become an override (RA-32).
-func (f instanceForm) instance(g *model.Graph) (*model.Instance, error) {
+func (f instanceJSON) toInstance(g *model.Graph) (*model.Instance, error) {
 	c := g.Component(f.Component.Name)
 	if c == nil {
 		return nil, notFound.errorf("there is no component %q", f.Component.Name)

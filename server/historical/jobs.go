@@ -16,9 +16,9 @@ import (
 // postedJobPrefix starts the script name of a job that a client has posted; the job's id follows it. Other jobs get an
 // id that is derived from their application and their file, because the applications of one template have the same
 // files.
-const postedJob = "@"
+const postedJobPrefix = "@"
 
-type jobForm struct {
+type jobJSON struct {
 	ID          string `json:"id"`
 	Name        string `json:"job-name"`
 	Application string `json:"app-name"`
@@ -29,51 +29,51 @@ type jobForm struct {
 }
 
 // textJSON is the JSON object in which the Java platform wraps a single string.
-type textForm struct {
+type textJSON struct {
 	Text string `json:"s"`
 }
 
 // allJobs returns the scheduled jobs of all applications, sorted by name.
-func (h *handler) jobs() (list []jobForm) {
+func (h *handler) allJobs() (list []jobJSON) {
 	for _, a := range h.applications() {
 		for _, s := range a.Automation.Scripts {
 			for _, j := range job.Of([]model.Script{s}) {
-				id, posted := strings.CutPrefix(j.ID, postedJob)
+				id, posted := strings.CutPrefix(j.ID, postedJobPrefix)
 				if !posted {
 					id = idOf(a.Name, j.ID)
 				}
 				times := properties.Parse(s.Text).Value(job.KeyCron)
-				list = append(list, jobForm{id, j.Name, a.Name, j.Command, times, s})
+				list = append(list, jobJSON{id, j.Name, a.Name, j.Command, times, s})
 			}
 		}
 	}
 
-	slices.SortStableFunc(list, func(x, y jobForm) int { return cmp.Compare(x.Name, y.Name) })
+	slices.SortStableFunc(list, func(x, y jobJSON) int { return cmp.Compare(x.Name, y.Name) })
 	return list
 }
 
-func (h *handler) job(id string) (jobForm, error) {
-	for _, j := range h.jobs() {
+func (h *handler) findJob(id string) (jobJSON, error) {
+	for _, j := range h.allJobs() {
 		if j.ID == id {
 			return j, nil
 		}
 	}
-	return jobForm{}, notFound.errorf("there is no job %q", id)
+	return jobJSON{}, notFound.errorf("there is no job %q", id)
 }
 
 func listJobs(c *call) error {
 	onlyCommand := c.query.Get("app-name") == "" && c.query.Get("cmd-name") != ""
-	return replyList(c, slices.DeleteFunc(c.jobs(), func(j jobForm) bool {
-		return onlyCommand || !c.matches("app-name", j.Application) || !c.matches("cmd-name", j.Command)
+	return replyList(c, slices.DeleteFunc(c.allJobs(), func(j jobJSON) bool {
+		return onlyCommand || !c.matchesFilter("app-name", j.Application) || !c.matchesFilter("cmd-name", j.Command)
 	}))
 }
 
 func readJob(c *call) error {
-	j, err := c.job(c.req.PathValue("id"))
+	j, err := c.findJob(c.req.PathValue("id"))
 	if err != nil {
 		return err
 	}
-	return reply(c, j)
+	return replyJSON(c, j)
 }
 
 // saveJob creates or updates a scheduled job, and responds with its id. If the job has moved to another application, it
@@ -85,10 +85,10 @@ func saveJob(c *call) error {
 		}
 	}
 
-	c.changing.Lock()
-	defer c.changing.Unlock()
+	c.changeMu.Lock()
+	defer c.changeMu.Unlock()
 
-	a, err := c.application(c.query.Get("app-name"))
+	a, err := c.findApplication(c.query.Get("app-name"))
 	if err != nil {
 		return err
 	}
@@ -96,17 +96,17 @@ func saveJob(c *call) error {
 	id := cmp.Or(c.query.Get("job-id"), newID())
 	command := strings.TrimSuffix(c.query.Get("cmd-name"), commandExt)
 
-	old, _ := c.job(id) // an unknown id makes a new job
+	old, _ := c.findJob(id) // an unknown id makes a new job
 	s := old.script
 	if old.Application != a.Name {
-		s.Name = job.Dir + "/" + postedJob + id + job.Ext
+		s.Name = job.Dir + "/" + postedJobPrefix + id + job.Ext
 	}
 
 	s.Text = withValues(s.Text, map[string]string{
 		job.KeyName: c.query.Get("job-name"), job.KeyCommand: command, job.KeyCron: c.query.Get("cron"),
 	})
 
-	_, unknown := a.command(command)
+	_, unknown := a.commandText(command)
 	unconfirmed := c.confirm(c.ctx(), a.running.Current().Record, manager.RunCommand{Command: command})
 	if err := cmp.Or(unknown, checkJob(id, c.query.Get("cron"), s), unconfirmed); err != nil {
 		return err
@@ -123,7 +123,7 @@ func saveJob(c *call) error {
 		}
 	}
 
-	return reply(c, textForm{id})
+	return replyJSON(c, textJSON{id})
 }
 
 // checkJob validates the id, the cron expression and the script of a job.
@@ -150,10 +150,10 @@ func (a application) scriptsWithout(name string) []model.Script {
 
 // deleteJob deletes the job whose id is in the URL path. It also succeeds if the job does not exist.
 func deleteJob(c *call) error {
-	c.changing.Lock()
-	defer c.changing.Unlock()
+	c.changeMu.Lock()
+	defer c.changeMu.Unlock()
 
-	if j, err := c.job(c.req.PathValue("id")); err == nil {
+	if j, err := c.findJob(c.req.PathValue("id")); err == nil {
 		return c.removeJob(j)
 	}
 
@@ -161,8 +161,8 @@ func deleteJob(c *call) error {
 }
 
 // removeJob removes the script of a job from its application.
-func (c *call) removeJob(j jobForm) error {
-	a, err := c.application(j.Application)
+func (c *call) removeJob(j jobJSON) error {
+	a, err := c.findApplication(j.Application)
 	if err != nil {
 		return err
 	}

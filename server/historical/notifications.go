@@ -21,15 +21,15 @@ const writeTimeout = 10 * time.Second
 // notification is a WebSocket message in the format of the Java platform.
 type notification struct {
 	Event       feed.What       `json:"event,omitempty"`
-	Application applicationForm `json:"app,omitzero"`
-	Template    templateForm    `json:"tpl,omitzero"`
-	Instance    instanceForm    `json:"inst,omitzero"`
+	Application applicationJSON `json:"app,omitzero"`
+	Template    templateJSON    `json:"tpl,omitzero"`
+	Instance    instanceJSON    `json:"inst,omitzero"`
 	Message     *string         `json:"msg,omitempty"`
 }
 
 // serveNotifications upgrades the request to a WebSocket and sends notifications, until the client disconnects, its
 // token becomes invalid or the manager stops.
-func notify(c *call) error {
+func serveNotifications(c *call) error {
 	events := c.manager().Feed().Subscribe(0, 0) // subscribe before the client learns that it is connected
 	defer events.Close()
 
@@ -55,7 +55,7 @@ func notify(c *call) error {
 
 	// The error is dropped: the client only sees that the connection is closed.
 	_ = events.Follow(ctx, func(e feed.Event) error {
-		next, ok := n.translate(e)
+		next, ok := n.notificationFor(e)
 		if !ok {
 			return nil
 		}
@@ -73,7 +73,7 @@ func notify(c *call) error {
 // discardFrames reads and discards messages until the connection is closed (RA-70). Conn.CloseRead would close the
 // connection at the first message.
 func discardFrames(ctx context.Context, conn *websocket.Conn) {
-	conn.SetReadLimit(maxText)
+	conn.SetReadLimit(maxBodySize)
 
 	for {
 		_, message, err := conn.Reader(ctx)
@@ -92,51 +92,51 @@ func discardFrames(ctx context.Context, conn *websocket.Conn) {
 type notifier struct {
 	*handler
 	knownApps      map[string]knownApp
-	knownTemplates map[string]templateForm // by template.ID.String
+	knownTemplates map[string]templateJSON // by template.ID.String
 	showsValues    bool                    // see release.MaySeeValues
 }
 
 // knownApp is what a notifier remembers about an application, including the instances of its previous version.
 type knownApp struct {
-	version     uint64
-	form        applicationForm
-	now, before instanceIndex
+	version           uint64
+	description       applicationJSON
+	current, previous instanceIndex
 }
 
 func (h *handler) newNotifier(showsValues bool) notifier {
-	n := notifier{h, map[string]knownApp{}, map[string]templateForm{}, showsValues}
+	n := notifier{h, map[string]knownApp{}, map[string]templateJSON{}, showsValues}
 	for _, a := range h.applications() {
-		n.readApp(a.Name, true)
+		n.refreshApp(a.Name, true)
 	}
 
-	n.readTemplates()
+	n.refreshTemplates()
 	return n
 }
 
 // refreshApp updates and returns the last known state of an application. If the version is unchanged, the state is only
 // rebuilt if force is set.
-func (n notifier) readApp(name string, always bool) knownApp {
+func (n notifier) refreshApp(name string, force bool) knownApp {
 	known := n.knownApps[name]
-	if a, err := n.application(name); err == nil && (always || a.Version != known.version) {
-		known = knownApp{a.Version, n.applicationForm(a), indexOf(a.App, n.showsValues), known.now}
+	if a, err := n.findApplication(name); err == nil && (force || a.Version != known.version) {
+		known = knownApp{a.Version, n.toApplicationJSON(a), newInstanceIndex(a.App, n.showsValues), known.current}
 		n.knownApps[name] = known
 	}
 
-	known.form.Name = name
+	known.description.Name = name
 	return known
 }
 
 // refreshTemplates updates the remembered descriptions of the existing templates.
-func (n notifier) readTemplates() {
-	s, _ := n.settings() // the route that lists templates reports a damaged file
+func (n notifier) refreshTemplates() {
+	s, _ := n.readSettings() // the route that lists templates reports a damaged file
 	for _, t := range n.templates() {
-		n.knownTemplates[t.String()] = n.templateForm(t, s)
+		n.knownTemplates[t.String()] = n.toTemplateJSON(t, s)
 	}
 }
 
 // notificationFor returns the notification for an event, or false if the event causes none. It also updates what the
 // notifier remembers.
-func (n notifier) translate(e feed.Event) (notification, bool) {
+func (n notifier) notificationFor(e feed.Event) (notification, bool) {
 	next := notification{Event: e.What}
 	switch {
 	case e.What == feed.Said && e.Op == echoOperation:
@@ -150,14 +150,14 @@ func (n notifier) translate(e feed.Event) (notification, bool) {
 	case e.Template != "":
 		next.Template = n.changedTemplate(e)
 	case e.Path != "":
-		known := n.readApp(e.App, false)
-		if known.now.instances[e.Path] == nil {
-			known.now = known.before
+		known := n.refreshApp(e.App, false)
+		if known.current.instances[e.Path] == nil {
+			known.current = known.previous
 		}
-		next.Application, next.Instance = known.form, known.now.form(e.Path)
+		next.Application, next.Instance = known.description, known.current.toJSON(e.Path)
 		next.Instance.Status = e.To.String() // the snapshot may be ahead
 	default:
-		next.Application = n.readApp(e.App, true).form
+		next.Application = n.refreshApp(e.App, true).description
 		if e.What == feed.Deleted {
 			delete(n.knownApps, e.App)
 		}
@@ -167,8 +167,8 @@ func (n notifier) translate(e feed.Event) (notification, bool) {
 }
 
 // changedTemplate returns the description of the template that an event refers to, and forgets a deleted template.
-func (n notifier) changedTemplate(e feed.Event) templateForm {
-	n.readTemplates()
+func (n notifier) changedTemplate(e feed.Event) templateJSON {
+	n.refreshTemplates()
 	f, known := n.knownTemplates[e.Template]
 	if !known { // it was deleted before this client heard of it
 		f.Name, f.Version, _ = strings.Cut(e.Template, " - ")

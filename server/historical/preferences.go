@@ -35,7 +35,7 @@ type settings struct {
 }
 
 // readSettings reads the stored settings. Their maps are never nil, even after an error.
-func (h *handler) settings() (settings, error) {
+func (h *handler) readSettings() (settings, error) {
 	stored, err := jsonfile.Read[settings](filepath.Join(h.dir, settingsFile), settingsFormat)
 	s := settings{settingsFormat, map[string]string{}, map[string][]string{}}
 	maps.Copy(s.Preferences, stored.Preferences)
@@ -45,7 +45,7 @@ func (h *handler) settings() (settings, error) {
 
 // changeSettings reads the settings, applies change and stores them. The caller must hold h.changeMu.
 func (h *handler) changeSettings(change func(settings)) error {
-	s, err := h.settings()
+	s, err := h.readSettings()
 	if err != nil {
 		return err
 	}
@@ -62,13 +62,13 @@ func (s settings) language() diag.Language {
 }
 
 const (
-	languageKey = "user.language"
-	portsKey    = "forbidden.random.ports"
-	maximumKey  = "autonomic.maximum.vm.number"
-	strictKey   = "autonomic.strict.maximum.vm.number"
+	languageKey    = "user.language"
+	portsKey       = "forbidden.random.ports"
+	maxMachinesKey = "autonomic.maximum.vm.number"
+	strictLimitKey = "autonomic.strict.maximum.vm.number"
 )
 
-type preferenceForm struct {
+type preferenceJSON struct {
 	Name     string `json:"name"`
 	Value    string `json:"value"`
 	Category string `json:"category"`
@@ -90,25 +90,25 @@ func categoryOf(key string) string {
 
 // effectivePreferences returns the preferences that are in effect: the defaults, overridden by the values that clients
 // have set, and by the manager's machine limit.
-func (h *handler) preferences() (map[string]string, error) {
+func (h *handler) effectivePreferences() (map[string]string, error) {
 	ports := strings.ReplaceAll(strings.Trim(fmt.Sprint(model.ForbiddenPorts), "[]"), " ", ",")
 	all := map[string]string{languageKey: "EN", portsKey: ports}
 	for _, key := range []string{
 		"mail.from", "mail.user", "mail.password", "mail.smtp.auth", "mail.smtp.host", "mail.smtp.port",
 		"mail.smtp.starttls.enable", "mail.smtp.ssl.trust", "email.default.recipients", "web.extensions",
-		maximumKey, strictKey,
+		maxMachinesKey, strictLimitKey,
 	} {
 		all[key] = targetkeys.Default(targetkeys.Preferences, key)
 	}
 
-	s, err := h.settings()
+	s, err := h.readSettings()
 	maps.Copy(all, s.Preferences)
 	for _, a := range h.applications() { // all have the same limits
 		if limits := a.Automation.Limits; limits.Limited {
-			all[maximumKey] = strconv.Itoa(limits.Machines)
-			all[strictKey] = strconv.FormatBool(!limits.Lenient)
-		} else if all[maximumKey] != "" {
-			all[maximumKey] = "-1"
+			all[maxMachinesKey] = strconv.Itoa(limits.Machines)
+			all[strictLimitKey] = strconv.FormatBool(!limits.Lenient)
+		} else if all[maxMachinesKey] != "" {
+			all[maxMachinesKey] = "-1"
 		}
 	}
 
@@ -116,16 +116,16 @@ func (h *handler) preferences() (map[string]string, error) {
 }
 
 func listPreferences(c *call) error {
-	all, err := c.preferences()
+	all, err := c.effectivePreferences()
 	if err != nil {
 		return err
 	}
 
-	all = masked(all, targetkeys.Preferences)
-	var list []preferenceForm
+	all = maskSecrets(all, targetkeys.Preferences)
+	var list []preferenceJSON
 	for _, key := range slices.Sorted(maps.Keys(all)) {
-		if c.matches("key", key) {
-			list = append(list, preferenceForm{key, all[key], categoryOf(key)})
+		if c.matchesFilter("key", key) {
+			list = append(list, preferenceJSON{key, all[key], categoryOf(key)})
 		}
 	}
 
@@ -134,13 +134,13 @@ func listPreferences(c *call) error {
 
 // savePreference validates, stores and applies one preference.
 func savePreference(c *call) error {
-	c.changing.Lock()
-	defer c.changing.Unlock()
+	c.changeMu.Lock()
+	defer c.changeMu.Unlock()
 
 	key := c.query.Get("key")
 
 	value := c.query.Get("value")
-	all, err := c.preferences()
+	all, err := c.effectivePreferences()
 	if err != nil || value == target.Masked { // the mask stands for the stored secret, which is kept
 		return err
 	}
@@ -153,7 +153,7 @@ func savePreference(c *call) error {
 	}
 
 	all[key] = value
-	return c.audit(fmt.Sprintf("set the preference %q", key), func() error {
+	return c.runAudited(fmt.Sprintf("set the preference %q", key), func() error {
 		if err := c.changeSettings(func(s settings) { s.Preferences[key] = value }); err != nil {
 			return err
 		}
@@ -178,7 +178,7 @@ func checkPreference(key, value string) error {
 // applyPreference puts a changed preference into effect. It passes a machine limit to the manager, and writes any other
 // key to the applications that were created through this interface.
 func (c *call) applyPreference(key string, all map[string]string) (err error) {
-	if key == maximumKey || key == strictKey {
+	if key == maxMachinesKey || key == strictLimitKey {
 		limits, _, invalid := preferences.Parse(withValues("", all)).Limits()
 		if invalid == nil {
 			_, err = c.manager().Do(c.ctx(), "", limits)
@@ -201,7 +201,7 @@ func writePreferences(dir string, values map[string]string) error {
 	values = maps.Clone(values)
 	maps.DeleteFunc(values, func(key, _ string) bool {
 		_, known := targetkeys.Known(targetkeys.Preferences, key)
-		return !known || key == maximumKey || key == strictKey
+		return !known || key == maxMachinesKey || key == strictLimitKey
 	})
 	if len(values) == 0 {
 		return nil

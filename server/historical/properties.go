@@ -13,7 +13,7 @@ import (
 
 // maskSecrets returns values with the secrets masked (TG-161). A value is a secret if keys says so or, if keys does not
 // describe it, if its name suggests so.
-func masked(values map[string]string, keys []targetkeys.Key) map[string]string {
+func maskSecrets(values map[string]string, keys []targetkeys.Key) map[string]string {
 	var about target.Description
 	for name := range values {
 		if k, known := targetkeys.Known(keys, name); known && (k.Secret || k.Name == name) {

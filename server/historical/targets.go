@@ -24,7 +24,7 @@ import (
 // maxTargets limits the number of targets in an archive.
 const maxTargets = 100
 
-type targetForm struct {
+type targetJSON struct {
 	ID          string `json:"id"`
 	Name        string `json:"name,omitempty"`
 	Handler     string `json:"handler,omitempty"`
@@ -34,10 +34,10 @@ type targetForm struct {
 
 // toTargetJSON describes a target. associations are those of one application or template, and tell whether the target
 // is its default.
-func targetFormOf(t manager.Target, of []manager.Association) targetForm {
+func toTargetJSON(t manager.Target, associations []manager.Association) targetJSON {
 	p := t.Properties
-	isDefault := slices.Contains(of, manager.Association{Target: t.ID})
-	return targetForm{t.ID, p["name"], p["handler"], p["description"], isDefault}
+	isDefault := slices.Contains(associations, manager.Association{Target: t.ID})
+	return targetJSON{t.ID, p["name"], p["handler"], p["description"], isDefault}
 }
 
 // replyState responds with the list that read returns from the manager's state machine.
@@ -49,14 +49,14 @@ func replyState[V any](c *call, read func(*manager.Manager) []V) error {
 	return replyList(c, list)
 }
 
-func (c *call) target(id string) (manager.Target, error) {
+func (c *call) findTarget(id string) (manager.Target, error) {
 	all, err := managerd.Query(c.ctx(), c.manager(), (*manager.Manager).Targets)
 	for _, t := range all {
 		if t.ID == id {
 			return t, nil
 		}
 	}
-	return manager.Target{}, cmp.Or(internal.wrap(err), notFound.wrap(fmt.Errorf("%w %q", errNoTarget, id)))
+	return manager.Target{}, cmp.Or(internalError.wrap(err), notFound.wrap(fmt.Errorf("%w %q", errNoTarget, id)))
 }
 
 var errNoTarget = errors.New("there is no target")
@@ -64,7 +64,7 @@ var errNoTarget = errors.New("there is no target")
 // listTargets lists all targets, or only those that are offered to the application or template in the request.
 func listTargets(c *call) error {
 	id := manager.TemplateID{Name: c.query.Get("name"), Version: c.query.Get("qualifier")}
-	return replyState(c, func(m *manager.Manager) (list []targetForm) {
+	return replyState(c, func(m *manager.Manager) (list []targetJSON) {
 		targets := m.Targets()
 		associations := m.TemplateAssociations(id)
 		switch {
@@ -82,7 +82,7 @@ func listTargets(c *call) error {
 		}
 
 		for _, t := range targets {
-			list = append(list, targetFormOf(t, associations))
+			list = append(list, toTargetJSON(t, associations))
 		}
 
 		return list
@@ -90,17 +90,17 @@ func listTargets(c *call) error {
 }
 
 func describeTarget(c *call) error {
-	t, err := c.target(c.req.PathValue("id"))
+	t, err := c.findTarget(c.req.PathValue("id"))
 	if err != nil {
 		return err
 	}
-	return reply(c, targetFormOf(t, nil))
+	return replyJSON(c, toTargetJSON(t, nil))
 }
 
 // readTarget responds with the properties of a target. It masks the keys that are secret for any target handler, so
 // that changing the handler reveals no secret (RA-44).
 func readTarget(c *call) error {
-	t, err := c.target(c.req.PathValue("id"))
+	t, err := c.findTarget(c.req.PathValue("id"))
 	if err != nil {
 		return err
 	}
@@ -110,18 +110,18 @@ func readTarget(c *call) error {
 		keys = append(keys, h.Keys...)
 	}
 
-	return reply(c, textForm{mapValues(t.Text, func(key, value string) string {
-		return masked(map[string]string{key: value}, keys)[key]
+	return replyJSON(c, textJSON{mapValues(t.Text, func(key, value string) string {
+		return maskSecrets(map[string]string{key: value}, keys)[key]
 	})})
 }
 
 // parseTarget parses and validates the properties of a target. origin names the text in error messages.
-func parseTarget(what, text string) (manager.Target, error) {
-	t, err := template.ParseTarget(what, text)
+func parseTarget(origin, text string) (manager.Target, error) {
+	t, err := template.ParseTarget(origin, text)
 	switch err = cmp.Or(err, properties.Parse(text).Err()); {
 	case err != nil:
 	case !model.IsTargetID(t.ID):
-		err = fmt.Errorf("read %s: an id has up to 64 letters, digits, dots, dashes or underscores", what)
+		err = fmt.Errorf("read %s: an id has up to 64 letters, digits, dots, dashes or underscores", origin)
 	case deployment.IsOwnTarget(t.ID):
 		err = ownTargetError(t.ID)
 	}
@@ -135,13 +135,13 @@ func ownTargetError(id string) error {
 
 // saveTarget creates a target from the request body, or updates the target in the parameter target-id.
 func saveTarget(c *call) error {
-	text, err := c.body()
+	text, err := c.readBody()
 	if err != nil {
 		return err
 	}
 
-	c.changing.Lock()
-	defer c.changing.Unlock()
+	c.changeMu.Lock()
+	defer c.changeMu.Unlock()
 
 	op := manager.SetTarget{Change: c.query.Get("target-id") != ""}
 	if op.Change {
@@ -154,7 +154,7 @@ func saveTarget(c *call) error {
 		return badTarget.wrap(err)
 	}
 
-	if err := c.manage("save the target "+op.ID, op); err != nil { // the id is already in use
+	if err := c.operateGlobally("save the target "+op.ID, op); err != nil { // the id is already in use
 		return notSaved.wrap(err)
 	}
 
@@ -164,7 +164,7 @@ func saveTarget(c *call) error {
 // changedTarget returns the existing target id with text as its new properties. Masked values in text are replaced by
 // the stored secrets.
 func (c *call) changedTarget(id, text string) (manager.Target, error) {
-	old, err := c.target(id)
+	old, err := c.findTarget(id)
 	if err != nil {
 		return old, err
 	}
@@ -181,7 +181,9 @@ func (c *call) changedTarget(id, text string) (manager.Target, error) {
 		return t, err
 	}
 
-	used, err := managerd.Query(c.ctx(), c.manager(), func(m *manager.Manager) bool { return usageOf(m, id) != nil })
+	used, err := managerd.Query(c.ctx(), c.manager(), func(m *manager.Manager) bool {
+		return targetUsage(m, id) != nil
+	})
 	if used {
 		err = cmp.Or(c.checkAuthor(), c.deployment.CheckTarget(t))
 	}
@@ -192,7 +194,7 @@ func (c *call) changedTarget(id, text string) (manager.Target, error) {
 // uploadTargets creates all targets in an uploaded archive. If one fails, none is kept.
 func uploadTargets(c *call) error {
 	var archive bytes.Buffer
-	if _, err := c.file(&archive, maxText); err != nil {
+	if _, err := c.copyFilePart(&archive, maxBodySize); err != nil {
 		return err
 	}
 
@@ -201,14 +203,14 @@ func uploadTargets(c *call) error {
 		return err
 	}
 
-	c.changing.Lock()
-	defer c.changing.Unlock()
+	c.changeMu.Lock()
+	defer c.changeMu.Unlock()
 
 	var ids []string
 	for _, t := range targets {
-		if err := c.manage("save the target "+t.ID, manager.SetTarget{Target: t}); err != nil {
+		if err := c.operateGlobally("save the target "+t.ID, manager.SetTarget{Target: t}); err != nil {
 			for _, id := range ids {
-				err = errors.Join(err, c.manage("delete the target "+id, manager.RemoveTarget{ID: id}))
+				err = errors.Join(err, c.operateGlobally("delete the target "+id, manager.RemoveTarget{ID: id}))
 			}
 			return err
 		}
@@ -234,13 +236,14 @@ func readTargets(content []byte) (list []manager.Target, _ error) {
 		start := texts.Len()
 		entry, err := f.Open()
 		if err == nil {
-			err = cmp.Or(copyAtMost(&texts, entry, maxText), entry.Close())
+			err = cmp.Or(copyAtMost(&texts, entry, maxBodySize), entry.Close())
 		}
 
 		if err != nil {
 			return nil, fmt.Errorf("unpack %q: %w", f.Name, err)
-		} else if len(list) == maxTargets || texts.Len() > maxText {
-			return nil, fmt.Errorf("the archive has more than %d targets or %d MiB of them", maxTargets, maxText>>20)
+		} else if len(list) == maxTargets || texts.Len() > maxBodySize {
+			return nil, fmt.Errorf("the archive has more than %d targets or %d MiB of them",
+				maxTargets, maxBodySize>>20)
 		}
 
 		t, err := parseTarget(f.Name, texts.String()[start:])
@@ -260,7 +263,7 @@ func readTargets(content []byte) (list []manager.Target, _ error) {
 
 // deleteTarget deletes the target whose id is in the URL path. It also succeeds if the target does not exist.
 func deleteTarget(c *call) error {
-	switch t, err := c.target(c.req.PathValue("id")); {
+	switch t, err := c.findTarget(c.req.PathValue("id")); {
 	case errors.Is(err, errNoTarget):
 		return nil
 	case err != nil:
@@ -268,6 +271,6 @@ func deleteTarget(c *call) error {
 	case deployment.IsOwnTarget(t.ID):
 		return ownTargetError(t.ID)
 	default:
-		return c.manage("delete the target "+t.ID, manager.RemoveTarget{ID: t.ID})
+		return c.operateGlobally("delete the target "+t.ID, manager.RemoveTarget{ID: t.ID})
 	}
 }

@@ -20,7 +20,7 @@ import (
 )
 
 // commonJSON has the JSON fields that templates and applications share.
-type commonForm struct {
+type commonJSON struct {
 	Name        string            `json:"name"`
 	DisplayName string            `json:"displayName,omitempty"`
 	Description string            `json:"desc,omitempty"`
@@ -31,7 +31,7 @@ type commonForm struct {
 
 // setExternals fills in the variables that are exported to other applications, keyed by their names in the graph
 // (MOD-130), and the prefixes that are imported from other applications.
-func (f *commonForm) setExternals(g *model.Graph, prefix string, exports []model.Export) {
+func (f *commonJSON) setExternals(g *model.Graph, prefix string, exports []model.Export) {
 	f.Imports = deployment.ExternalPrefixes(g, g.Components()...)
 	f.Exports = map[string]string{}
 	for _, e := range exports {
@@ -39,22 +39,22 @@ func (f *commonForm) setExternals(g *model.Graph, prefix string, exports []model
 	}
 }
 
-type templateForm struct {
-	commonForm
+type templateJSON struct {
+	commonJSON
 	Version      string   `json:"version,omitempty"`
 	Prefix       string   `json:"eep,omitempty"`
 	Applications []string `json:"apps"`
 	Tags         []string `json:"tags"`
 }
 
-func (h *handler) templateForm(t *template.Template, s settings) templateForm {
+func (h *handler) toTemplateJSON(t *template.Template, s settings) templateJSON {
 	d := t.App.Descriptor
 	tags, replaced := s.Tags[t.String()]
 	if !replaced {
 		tags = d.Tags
 	}
 
-	f := templateForm{Version: d.Version, Prefix: d.ExportsPrefix, Applications: []string{}}
+	f := templateJSON{Version: d.Version, Prefix: d.ExportsPrefix, Applications: []string{}}
 	f.Name = d.Name
 	f.DisplayName = d.DisplayName
 	f.Description = d.Description
@@ -76,7 +76,7 @@ func (h *handler) templates() []*template.Template {
 	return slices.DeleteFunc(h.manager().Templates(), func(t *template.Template) bool { return t.Damaged != nil })
 }
 
-func (h *handler) template(name, version string) (*template.Template, error) {
+func (h *handler) findTemplate(name, version string) (*template.Template, error) {
 	for _, t := range h.templates() {
 		if t.Name == name && t.Version == version {
 			return t, nil
@@ -86,20 +86,21 @@ func (h *handler) template(name, version string) (*template.Template, error) {
 }
 
 // matchesFilter reports whether a query parameter is either missing or equal to one of values (RA-20).
-func (c *call) matches(parameter string, values ...string) bool {
+func (c *call) matchesFilter(parameter string, values ...string) bool {
 	return c.query.Get(parameter) == "" || slices.Contains(values, c.query.Get(parameter))
 }
 
 func listTemplates(c *call) error {
-	s, err := c.settings()
+	s, err := c.readSettings()
 	if err != nil {
 		return err
 	}
 
-	var list []templateForm
+	var list []templateJSON
 	for _, t := range c.templates() {
-		f := c.templateForm(t, s)
-		if c.matches("name", f.Name) && c.matches("qualifier", f.Version) && c.matches("tag", f.Tags...) {
+		f := c.toTemplateJSON(t, s)
+		if c.matchesFilter("name", f.Name) &&
+			c.matchesFilter("qualifier", f.Version) && c.matchesFilter("tag", f.Tags...) {
 			list = append(list, f)
 		}
 	}
@@ -123,7 +124,7 @@ func (c *call) checkAuthor() error {
 
 // uploadTemplate loads a template from an uploaded zip archive.
 func uploadTemplate(c *call) error {
-	s, err := c.settings()
+	s, err := c.readSettings()
 	if err = cmp.Or(c.checkAuthor(), err); err != nil {
 		return err
 	}
@@ -134,17 +135,17 @@ func uploadTemplate(c *call) error {
 	}
 	defer os.Remove(archive.Name())
 
-	name, err := c.file(archive, maxTemplate)
+	name, err := c.copyFilePart(archive, maxTemplateSize)
 	if err = cmp.Or(err, archive.Close()); err != nil {
 		return loadError(err, s.language())
 	}
 
-	return c.audit(fmt.Sprintf("upload the template %q", name), func() error {
+	return c.runAudited(fmt.Sprintf("upload the template %q", name), func() error {
 		t, err := c.manager().Load(context.WithoutCancel(c.ctx()), archive.Name(), false)
 		if err != nil {
 			return loadError(err, s.language())
 		}
-		return reply(c, c.templateForm(t, s))
+		return replyJSON(c, c.toTemplateJSON(t, s))
 	})
 }
 
@@ -184,18 +185,18 @@ func loadError(err error, language diag.Language) error {
 }
 
 func deleteTemplate(c *call) error {
-	c.changing.Lock()
-	defer c.changing.Unlock()
+	c.changeMu.Lock()
+	defer c.changeMu.Unlock()
 
 	id := template.ID{Name: c.req.PathValue("name"), Version: c.req.PathValue("qualifier")}
 	damaged := slices.ContainsFunc(c.manager().Templates(), func(t *template.Template) bool {
 		return t.ID == id && t.Damaged != nil
 	})
-	if _, err := c.template(id.Name, id.Version); err != nil && !damaged {
+	if _, err := c.findTemplate(id.Name, id.Version); err != nil && !damaged {
 		return err
 	}
 
-	return c.audit("delete the template "+id.String(), func() error {
+	return c.runAudited("delete the template "+id.String(), func() error {
 		if err := c.manager().DeleteTemplate(context.WithoutCancel(c.ctx()), id, false); err != nil { // TG-14
 			return err
 		}
@@ -206,17 +207,17 @@ func deleteTemplate(c *call) error {
 
 // setTags replaces the tags of a template.
 func setTags(c *call) error {
-	c.changing.Lock()
-	defer c.changing.Unlock()
+	c.changeMu.Lock()
+	defer c.changeMu.Unlock()
 
-	t, err := c.template(c.req.PathValue("name"), c.query.Get("version"))
+	t, err := c.findTemplate(c.req.PathValue("name"), c.query.Get("version"))
 	if err != nil {
 		return err
 	}
 
 	tags := slices.Compact(slices.Sorted(slices.Values(c.query["tags"])))
 	tags = slices.DeleteFunc(tags, func(tag string) bool { return strings.TrimSpace(tag) == "" })
-	err = c.audit("set the tags of the template "+t.String(), func() error {
+	err = c.runAudited("set the tags of the template "+t.String(), func() error {
 		return c.changeSettings(func(s settings) { s.Tags[t.String()] = tags })
 	})
 	if err == nil {

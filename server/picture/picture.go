@@ -16,15 +16,15 @@ import (
 // concurrent use.
 type Cache struct {
 	mu     sync.Mutex
-	byName map[string]entry
+	byName map[string]cacheEntry
 }
 
-type entry struct {
+type cacheEntry struct {
 	model *model.Application
 	// diagrams are the starting point for the layout of the next model, so that boxes keep their order.
-	drawn   map[diagram.Options]*diagram.Picture
-	folded  *scene.Folded
-	picture api.Picture
+	diagrams map[diagram.Options]*diagram.Picture
+	folded   *scene.Folded
+	picture  api.Picture
 }
 
 // Of returns the picture of the named application, which callers must not change. find returns the current state of any
@@ -34,7 +34,7 @@ func (c *Cache) Of(name string, find func(name string) (api.App, bool)) api.Pict
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	maps.DeleteFunc(c.byName, func(other string, _ entry) bool {
+	maps.DeleteFunc(c.byName, func(other string, _ cacheEntry) bool {
 		_, exists := find(other)
 		return !exists
 	})
@@ -50,12 +50,12 @@ func (c *Cache) Of(name string, find func(name string) (api.App, bool)) api.Pict
 		return last.picture
 	}
 
-	next := entry{model: now, drawn: map[diagram.Options]*diagram.Picture{}}
+	next := cacheEntry{model: now, diagrams: map[diagram.Options]*diagram.Picture{}}
 	graph := scene.Key{App: now, Bare: true}.Graph()
-	for _, o := range windows(len(graph.Nodes)) {
+	for _, o := range windowSizes(len(graph.Nodes)) {
 		for _, o.Zoom = range []diagram.Zoom{diagram.Names, diagram.Machines} {
-			next.drawn[o] = diagram.Layout(graph, o, last.drawn[o])
-			next.picture.Layouts = append(next.picture.Layouts, layoutOf(next.drawn[o]))
+			next.diagrams[o] = diagram.Layout(graph, o, last.diagrams[o])
+			next.picture.Layouts = append(next.picture.Layouts, toAPILayout(next.diagrams[o]))
 		}
 	}
 
@@ -63,7 +63,7 @@ func (c *Cache) Of(name string, find func(name string) (api.App, bool)) api.Pict
 	next.picture.Services = serviceLayouts(next.folded, now)
 
 	if c.byName == nil {
-		c.byName = map[string]entry{}
+		c.byName = map[string]cacheEntry{}
 	}
 
 	c.byName[name] = next
@@ -71,21 +71,21 @@ func (c *Cache) Of(name string, find func(name string) (api.App, bool)) api.Pict
 }
 
 // maxOverviewBoxes is the number of boxes above which a picture no longer works as an overview.
-const large = 200
+const maxOverviewBoxes = 200
 
 // windowSizes returns the window sizes for which a picture with the given number of boxes is laid out: a projector,
 // half a screen and a phone. A large picture has to be scrolled anyway, so it is computed and sent only for the first
 // size.
-func windows(boxes int) []diagram.Options {
+func windowSizes(boxes int) []diagram.Options {
 	all := []diagram.Options{{Width: 150, Height: 40}, {Width: 90, Height: 36}, {Width: 44, Height: 36}}
-	if boxes > large {
+	if boxes > maxOverviewBoxes {
 		return all[:1]
 	}
 	return all
 }
 
 // toAPILayout converts a diagram to the layout that is sent to the console.
-func layoutOf(p *diagram.Picture) api.Layout {
+func toAPILayout(p *diagram.Picture) api.Layout {
 	l := api.Layout{Folded: p.Zoom == diagram.Machines, Width: p.W, Height: p.H, Boxes: make([]api.Box, len(p.Boxes))}
 	for i, b := range p.Boxes {
 		l.Boxes[i] = api.Box{
@@ -101,13 +101,13 @@ func layoutOf(p *diagram.Picture) api.Layout {
 	}
 
 	for _, w := range p.Wires {
-		l.Wires = append(l.Wires, wireOf(w))
+		l.Wires = append(l.Wires, toAPIWire(w))
 	}
 
 	return l
 }
 
-func wireOf(w diagram.Wire) api.Wire {
+func toAPIWire(w diagram.Wire) api.Wire {
 	out := api.Wire{Prefixes: w.Labels}
 	for _, l := range w.Lines {
 		out.Segments = append(out.Segments, api.Segment{

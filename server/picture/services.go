@@ -13,7 +13,7 @@ import (
 // serviceLayouts lays out the services of an application for each window size. It returns nil if there are too many
 // services.
 func serviceLayouts(f *scene.Folded, app *model.Application) (layouts []api.Layout) {
-	if len(f.Graph.Nodes) > large {
+	if len(f.Graph.Nodes) > maxOverviewBoxes {
 		return nil
 	}
 
@@ -26,9 +26,9 @@ func serviceLayouts(f *scene.Folded, app *model.Application) (layouts []api.Layo
 		jobs[path] = app.Graph.Policy(i.Component).Job
 	}
 
-	for _, o := range windows(len(f.NodeOf)) {
+	for _, o := range windowSizes(len(f.NodeOf)) {
 		p := overview.Framed(graph, o.Width)
-		l := layoutOf(p)
+		l := toAPILayout(p)
 		l.Folded = false
 		for _, n := range p.Notes {
 			l.Labels = append(l.Labels, api.PictureLabel{Cell: api.Cell(n.Point), Text: n.Text})

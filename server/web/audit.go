@@ -26,8 +26,8 @@ import (
 type auditFile string
 
 const (
-	changes       auditFile = "audit.log"    // admitted requests that need more than the reader role
-	otherRequests auditFile = "requests.log" // reading, logins and refusals
+	changesFile  auditFile = "audit.log"    // admitted requests that need more than the reader role
+	requestsFile auditFile = "requests.log" // reading, logins and refusals
 )
 
 const (
@@ -37,17 +37,17 @@ const (
 )
 
 // auditLog appends records to the audit files in a folder.
-type audit struct {
-	dir   string
-	mu    sync.Mutex
-	reads rate
+type auditLog struct {
+	dir         string
+	mu          sync.Mutex
+	recentReads minuteCounter
 }
 
 // add appends a record to an audit file, and first rotates the file if it is full. Identical successful reads are only
 // recorded once a minute.
-func (a *audit) add(to auditFile, r api.AuditRecord) error {
-	isRead := to == otherRequests && r.Status == http.StatusOK && strings.HasPrefix(r.Request, http.MethodGet)
-	if isRead && a.reads.add(r.Client+" "+r.Name+" "+r.Request, 1) > 1 { // a console repeats its requests
+func (a *auditLog) add(to auditFile, r api.AuditRecord) error {
+	isRead := to == requestsFile && r.Status == http.StatusOK && strings.HasPrefix(r.Request, http.MethodGet)
+	if isRead && a.recentReads.add(r.Client+" "+r.Name+" "+r.Request, 1) > 1 { // a console repeats its requests
 		return nil
 	}
 
@@ -74,7 +74,7 @@ func (s *Site) Audit() (list []api.AuditRecord, _ error) {
 	s.audit.mu.Lock()
 	defer s.audit.mu.Unlock()
 
-	for _, name := range []auditFile{changes + olderSuffix, changes, otherRequests + olderSuffix, otherRequests} {
+	for _, name := range []auditFile{changesFile + olderSuffix, changesFile, requestsFile + olderSuffix, requestsFile} {
 		text, err := os.ReadFile(filepath.Join(s.audit.dir, string(name)))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, i18n.Errorf("read the audit: %w", err)
@@ -93,20 +93,20 @@ func (s *Site) Audit() (list []api.AuditRecord, _ error) {
 
 // auditedResponse is a response writer that also builds the audit record of its request. The record omits the query and
 // the body, which may contain secrets.
-type exchange struct {
+type auditedResponse struct {
 	http.ResponseWriter
 	record api.AuditRecord
-	log    auditFile // "" if the request is not recorded
+	file   auditFile // "" if the request is not recorded
 }
 
-type exchangeKey struct{}
+type auditedResponseKey struct{}
 
 // newAuditedResponse wraps w, and returns a copy of req whose context carries the wrapper. It also sets the deadline
 // for reading the request body.
-func newExchange(w http.ResponseWriter, req *http.Request) (*exchange, *http.Request) {
+func newAuditedResponse(w http.ResponseWriter, req *http.Request) (*auditedResponse, *http.Request) {
 	client, _, _ := net.SplitHostPort(req.RemoteAddr)
 	request := req.Method + " " + req.URL.EscapedPath()
-	x := &exchange{ResponseWriter: w, record: api.AuditRecord{
+	x := &auditedResponse{ResponseWriter: w, record: api.AuditRecord{
 		Time:    time.Now(),
 		ID:      rand.Text()[:12],
 		Client:  cmp.Or(client, "tunnel"),
@@ -118,35 +118,35 @@ func newExchange(w http.ResponseWriter, req *http.Request) (*exchange, *http.Req
 		x.setReadDeadline(time.Now().Add(readTimeout))
 	}
 
-	return x, req.WithContext(context.WithValue(req.Context(), exchangeKey{}, x))
+	return x, req.WithContext(context.WithValue(req.Context(), auditedResponseKey{}, x))
 }
 
 // auditedResponseOf returns the audited response in a request's context. If the request did not come over TCP, it
 // returns an empty one that is never recorded.
-func exchangeOf(ctx context.Context) *exchange {
-	x, _ := ctx.Value(exchangeKey{}).(*exchange)
-	return cmp.Or(x, &exchange{})
+func auditedResponseOf(ctx context.Context) *auditedResponse {
+	x, _ := ctx.Value(auditedResponseKey{}).(*auditedResponse)
+	return cmp.Or(x, &auditedResponse{})
 }
 
 // markAdmitted chooses the audit file by the role that the request needed, and removes the deadline for reading its
 // body.
-func (x *exchange) admit(needed api.Role) {
-	x.log = changes
+func (x *auditedResponse) markAdmitted(needed api.Role) {
+	x.file = changesFile
 	if api.Reader.Includes(needed) {
-		x.log = otherRequests
+		x.file = requestsFile
 	}
 	x.setReadDeadline(time.Time{})
 }
 
-func (x *exchange) setReadDeadline(at time.Time) {
+func (x *auditedResponse) setReadDeadline(at time.Time) {
 	_ = http.NewResponseController(x).SetReadDeadline(at) // reading reports a closed connection
 }
 
 // WriteHeader records the status and writes it.
-func (x *exchange) WriteHeader(status int) {
+func (x *auditedResponse) WriteHeader(status int) {
 	x.record.Status = status
 	x.ResponseWriter.WriteHeader(status)
 }
 
 // Unwrap returns the underlying writer, for http.ResponseController.
-func (x *exchange) Unwrap() http.ResponseWriter { return x.ResponseWriter }
+func (x *auditedResponse) Unwrap() http.ResponseWriter { return x.ResponseWriter }

@@ -21,9 +21,9 @@ import (
 type certificate struct {
 	file, keyFile string
 
-	mu   sync.Mutex
-	pair *tls.Certificate
-	read time.Time
+	mu     sync.Mutex
+	pair   *tls.Certificate
+	readAt time.Time
 }
 
 func loadCertificate(file, keyFile string) (*certificate, error) {
@@ -31,7 +31,7 @@ func loadCertificate(file, keyFile string) (*certificate, error) {
 	if err != nil {
 		return nil, i18n.Errorf("read the certificate %s and its key %s: %w", file, keyFile, err)
 	}
-	return &certificate{file: file, keyFile: keyFile, pair: &pair, read: time.Now()}, nil
+	return &certificate{file: file, keyFile: keyFile, pair: &pair, readAt: time.Now()}, nil
 }
 
 // current returns the certificate, after reloading it if a minute has passed. If reloading fails, the previous
@@ -40,30 +40,30 @@ func (c *certificate) current() *tls.Certificate {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if time.Since(c.read) >= time.Minute {
+	if time.Since(c.readAt) >= time.Minute {
 		if pair, err := tls.LoadX509KeyPair(c.file, c.keyFile); err == nil { // otherwise a renewal is half done
 			c.pair = &pair
 		}
-		c.read = time.Now()
+		c.readAt = time.Now()
 	}
 
 	return c.pair
 }
 
 // coversHost reports whether the certificate is valid for host. c may be nil.
-func (c *certificate) covers(host string) bool {
+func (c *certificate) coversHost(host string) bool {
 	return c != nil && c.current().Leaf.VerifyHostname(host) == nil
 }
 
 // ensureSelfSigned returns the self-signed certificate in file, and creates it if necessary. Clients pin the
 // certificate, so it is only replaced if it has expired or does not cover host. It is not a certificate authority, so
 // trusting it vouches for no other name.
-func ownCertificate(file, host string) (*certificate, error) {
-	if c, _ := loadCertificate(file, file); c.covers(host) && time.Now().Before(c.pair.Leaf.NotAfter) {
+func ensureSelfSigned(file, host string) (*certificate, error) {
+	if c, _ := loadCertificate(file, file); c.coversHost(host) && time.Now().Before(c.pair.Leaf.NotAfter) {
 		return c, nil
 	}
 
-	about := &x509.Certificate{
+	template := &x509.Certificate{
 		Subject:               pkix.Name{CommonName: "Roboconf manager"},
 		NotBefore:             time.Now().AddDate(0, 0, -1),
 		NotAfter:              time.Now().AddDate(10, 0, 0),
@@ -75,12 +75,12 @@ func ownCertificate(file, host string) (*certificate, error) {
 	}
 
 	if ip := net.ParseIP(host); ip != nil {
-		about.IPAddresses = append(about.IPAddresses, ip)
+		template.IPAddresses = append(template.IPAddresses, ip)
 	} else {
-		about.DNSNames = append(about.DNSNames, host)
+		template.DNSNames = append(template.DNSNames, host)
 	}
 
-	text, err := selfSign(about)
+	text, err := selfSign(template)
 	if err == nil {
 		err = atomicfile.Write(file, text, 0o600)
 	}
@@ -93,13 +93,13 @@ func ownCertificate(file, host string) (*certificate, error) {
 }
 
 // selfSign generates a key, signs the certificate template with it, and returns both in PEM format.
-func selfSign(about *x509.Certificate) ([]byte, error) {
+func selfSign(template *x509.Certificate) ([]byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
 	}
 
-	der, err := x509.CreateCertificate(rand.Reader, about, about, key.Public(), key)
+	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
 		return nil, err
 	}

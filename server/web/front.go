@@ -33,8 +33,8 @@ const (
 
 // ServeHTTP answers a request that came over TCP or through a tunnel, and records it in the audit log.
 func (s *Site) ServeHTTP(w http.ResponseWriter, req *http.Request) {
-	x, req := newExchange(w, req)
-	defer s.finish(x)
+	x, req := newAuditedResponse(w, req)
+	defer s.writeAuditRecord(x)
 
 	for name, value := range map[string]string{
 		"Content-Security-Policy": contentPolicy, "X-Content-Type-Options": "nosniff", "Referrer-Policy": "no-referrer",
@@ -43,31 +43,31 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set(name, value)
 	}
 
-	if err := s.route(x, req); err != nil {
+	if err := s.dispatch(x, req); err != nil {
 		s.writeError(x, req, err)
 	}
 }
 
 // writeAuditRecord appends the record of a finished request to the audit log, unless the request is not to be recorded.
-func (s *Site) finish(x *exchange) {
-	if x.log == "" {
+func (s *Site) writeAuditRecord(x *auditedResponse) {
+	if x.file == "" {
 		return
 	}
 
 	x.record.Millis = time.Since(x.record.Time).Milliseconds()
 
-	if err := s.audit.add(x.log, x.record); err != nil {
+	if err := s.audit.add(x.file, x.record); err != nil {
 		s.log.Warn("write the audit", "error", err)
 	}
 }
 
 // dispatch checks the Host and Origin headers, and passes the request to the API, the historical interface or the
 // console.
-func (s *Site) route(x *exchange, req *http.Request) error {
+func (s *Site) dispatch(x *auditedResponse, req *http.Request) error {
 	p := s.port.Load()
 	path := req.URL.Path
 	if err := cmp.Or(p.checkHost(req), p.checkOrigin(req)); err != nil {
-		return s.refuse(x, err)
+		return s.countRefusal(x, err)
 	}
 
 	switch historical := strings.HasPrefix(path, historicalPrefix); {
@@ -89,7 +89,7 @@ func (s *Site) route(x *exchange, req *http.Request) error {
 
 // serveAPI passes a request to the API handler if its token has the role of the route and may access the application.
 // The handler gets exactly the path that was checked.
-func (s *Site) serveAPI(x *exchange, req *http.Request, application, path string) (err error) {
+func (s *Site) serveAPI(x *auditedResponse, req *http.Request, application, path string) (err error) {
 	role := api.Reader // required to learn that a route does not exist
 	for _, e := range api.Routes() {
 		if e.Method == req.Method && e.Path == path {
@@ -138,7 +138,8 @@ func Bearer(req *http.Request) string {
 // foreign page can point its own DNS name at this host, but not an address.
 func (p *port) checkHost(req *http.Request) error {
 	host := strings.ToLower((&url.URL{Host: req.Host}).Hostname())
-	if net.ParseIP(host) != nil || host == "localhost" || slices.Contains(p.names, host) || p.certificate.covers(host) {
+	if net.ParseIP(host) != nil || host == "localhost" ||
+		slices.Contains(p.hostNames, host) || p.certificate.coversHost(host) {
 		return nil
 	}
 	return api.ErrForeign.Errorf("this manager is not known as %q; if it should be, set manager.url", host)

@@ -17,7 +17,7 @@ const (
 	// maxLogins is the limit per minute and address. A whole class may share one address.
 	maxLogins = 120
 	// maxOpenRequests limits the concurrent requests of one token and its sessions.
-	maxRequests = 500
+	maxOpenRequests = 500
 	// maxClients limits the number of clients that are counted separately.
 	maxClients = 10_000
 )
@@ -26,19 +26,19 @@ const (
 type Guard struct {
 	Tokens *access.Store
 
-	refusals, logins rate
+	refusals, logins minuteCounter
 	mu               sync.Mutex
-	running          map[string]int // the number of open requests, by the name of their grant
+	openRequests     map[string]int // the number of open requests, by the name of their grant
 }
 
 // Admit checks that a secret is valid and has the given role, and returns a copy of the request that carries its
 // api.Grant and api.Caller. The context of that request is canceled when the secret expires or is removed.
 func (g *Guard) Admit(req *http.Request, secret string, role api.Role) (*http.Request, error) {
-	x := exchangeOf(req.Context())
+	x := auditedResponseOf(req.Context())
 
 	grant, err := g.Tokens.Check(secret)
 	if err != nil {
-		return nil, g.refuse(x, err)
+		return nil, g.countRefusal(x, err)
 	}
 
 	x.record.Name = grant.Name
@@ -46,16 +46,17 @@ func (g *Guard) Admit(req *http.Request, secret string, role api.Role) (*http.Re
 
 	ctx := api.WithGrant(req.Context(), grant)
 	if err := api.Require(ctx, role); err != nil {
-		return nil, g.refuse(x, err)
+		return nil, g.countRefusal(x, err)
 	}
 
-	if g.count(grant.Name, 1) > maxRequests {
-		g.count(grant.Name, -1)
-		return nil, g.refuse(x, api.ErrTooMany.Errorf("%s has %d open requests already", grant.Name, maxRequests))
+	if g.addOpenRequests(grant.Name, 1) > maxOpenRequests {
+		g.addOpenRequests(grant.Name, -1)
+		return nil, g.countRefusal(x,
+			api.ErrTooMany.Errorf("%s has %d open requests already", grant.Name, maxOpenRequests))
 	}
 
-	context.AfterFunc(ctx, func() { g.count(grant.Name, -1) })
-	x.admit(role)
+	context.AfterFunc(ctx, func() { g.addOpenRequests(grant.Name, -1) })
+	x.markAdmitted(role)
 
 	caller := api.ReadCaller(req.Header)
 	caller.Name = grant.Name
@@ -70,20 +71,20 @@ func (g *Guard) Admit(req *http.Request, secret string, role api.Role) (*http.Re
 
 // Login starts a session with a token or a link. ctx must be the context of the request.
 func (g *Guard) Login(ctx context.Context, secret string) (api.Credential, error) {
-	x := exchangeOf(ctx)
+	x := auditedResponseOf(ctx)
 	if g.logins.add(x.record.Client, 0) >= maxLogins {
-		return api.Credential{}, g.refuse(x, api.ErrTooMany.Errorf("too many logins; try again in a minute"))
+		return api.Credential{}, g.countRefusal(x, api.ErrTooMany.Errorf("too many logins; try again in a minute"))
 	}
 
 	c, err := g.Tokens.Login(secret)
 	if err != nil {
-		return c, g.refuse(x, err)
+		return c, g.countRefusal(x, err)
 	}
 
 	g.logins.add(x.record.Client, 1)
 	x.record.Name = c.Name
 	x.record.Role = c.Role
-	x.log = otherRequests
+	x.file = requestsFile
 
 	return c, nil
 }
@@ -98,10 +99,10 @@ func (g *Guard) Logout(secret string) error {
 
 // countRefusal counts a refused request and returns the error to send: err, or api.ErrTooMany if a client without a
 // valid token has exceeded the limit. Beyond the limit, only the first refusal of each minute is audited.
-func (g *Guard) refuse(x *exchange, err error) error {
+func (g *Guard) countRefusal(x *auditedResponse, err error) error {
 	n := g.refusals.add(x.record.Client+" "+x.record.Name, 1)
 	if n <= maxRefusals+1 {
-		x.log = otherRequests
+		x.file = requestsFile
 	}
 
 	if n > maxRefusals && x.record.Name == "" {
@@ -112,27 +113,27 @@ func (g *Guard) refuse(x *exchange, err error) error {
 }
 
 // addOpenRequests adds n to the number of open requests of a grant, and returns the new number.
-func (g *Guard) count(name string, n int) int {
+func (g *Guard) addOpenRequests(name string, n int) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	if g.running == nil {
-		g.running = map[string]int{}
+	if g.openRequests == nil {
+		g.openRequests = map[string]int{}
 	}
 
-	g.running[name] += n
-	return g.running[name]
+	g.openRequests[name] += n
+	return g.openRequests[name]
 }
 
 // minuteCounter counts events per client, and resets all counts every minute.
-type rate struct {
+type minuteCounter struct {
 	mu     sync.Mutex
 	since  time.Time
 	counts map[string]int
 }
 
 // add adds n to the count of a client, and returns the new count.
-func (r *rate) add(client string, n int) int {
+func (r *minuteCounter) add(client string, n int) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 

@@ -39,7 +39,7 @@ type port struct {
 	api.Listening
 	listener    net.Listener
 	certificate *certificate // nil without TLS
-	names       []string     // the names of this host, in lower case
+	hostNames   []string     // the names of this host, in lower case
 	stop        func()       // cancels the port's requests
 }
 
@@ -85,7 +85,7 @@ func openPort(dir string, s settings) (p *port, err error) {
 		return nil, err
 	}
 
-	if err := p.identify(dir, host); err != nil {
+	if err := p.setUpAddress(dir, host); err != nil {
 		return nil, errors.Join(err, p.listener.Close())
 	}
 
@@ -96,7 +96,7 @@ func (p *port) address() *net.TCPAddr { return p.listener.Addr().(*net.TCPAddr) 
 
 // setUpAddress determines the port's URL and host names, and loads or creates its certificate. Only a loopback port
 // works without TLS.
-func (p *port) identify(dir, host string) (err error) {
+func (p *port) setUpAddress(dir, host string) (err error) {
 	at := p.address()
 	if at.IP.IsUnspecified() {
 		if host, err = os.Hostname(); err != nil {
@@ -115,7 +115,7 @@ func (p *port) identify(dir, host string) (err error) {
 	case p.Certificate != "":
 		p.certificate, err = loadCertificate(p.Certificate, p.Key)
 	case !at.IP.IsLoopback():
-		p.certificate, err = ownCertificate(filepath.Join(dir, "certificate.pem"), u.Hostname())
+		p.certificate, err = ensureSelfSigned(filepath.Join(dir, "certificate.pem"), u.Hostname())
 		if err == nil {
 			der := p.certificate.current().Leaf.Raw
 			p.Fingerprint = fmt.Sprintf("sha256:%x", sha256.Sum256(der))
@@ -126,12 +126,12 @@ func (p *port) identify(dir, host string) (err error) {
 	}
 
 	p.Address = u.String()
-	p.names = []string{strings.ToLower(host), strings.ToLower(u.Hostname())}
+	p.hostNames = []string{strings.ToLower(host), strings.ToLower(u.Hostname())}
 	return err
 }
 
 // startServing makes p the site's port, and answers its requests in the background until p is closed.
-func (s *Site) serve(p *port) {
+func (s *Site) startServing(p *port) {
 	ctx, stop := context.WithCancel(context.Background())
 	p.stop = stop
 	s.port.Store(p)

@@ -38,7 +38,7 @@ type Site struct {
 	dir         string
 	log         *slog.Logger
 	handlers    func() Handlers
-	audit       audit
+	audit       auditLog
 	port        atomic.Pointer[port]
 	connections atomic.Int64
 	work        sync.WaitGroup
@@ -56,7 +56,7 @@ func Open(dir string, log *slog.Logger, handlers func(*Guard) Handlers) (*Site, 
 		return nil, err
 	}
 
-	s := &Site{Guard: &Guard{Tokens: tokens}, dir: dir, log: log, audit: audit{dir: dir}}
+	s := &Site{Guard: &Guard{Tokens: tokens}, dir: dir, log: log, audit: auditLog{dir: dir}}
 	s.handlers = sync.OnceValue(func() Handlers { return handlers(s.Guard) })
 
 	s.settings, err = jsonfile.Read[settings](filepath.Join(dir, settingsFile), formatVersion)
@@ -84,17 +84,17 @@ func (s *Site) Connected() bool { return s.connections.Load() > 0 }
 func (s *Site) Resume() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.resume()
+	s.resumeLocked()
 }
 
 // resumeLocked implements Resume. The caller must hold s.mu.
-func (s *Site) resume() {
+func (s *Site) resumeLocked() {
 	last := s.port.Load()
 	if last.listener != nil || s.settings.Port == 0 {
 		return
 	}
 
-	if err := s.open(s.settings); err != nil && err.Error() != last.Problem.String() {
+	if err := s.listenLocked(s.settings); err != nil && err.Error() != last.Problem.String() {
 		s.log.Warn("listen on TCP", "error", err)
 		s.port.Store(&port{
 			Listening: api.Listening{ListenSettings: s.settings.ListenSettings, Problem: i18n.FromError(err)},
@@ -109,7 +109,7 @@ func (s *Site) EnsureListening() (_ api.Listening, err error) {
 	defer s.mu.Unlock()
 
 	if s.port.Load().listener == nil {
-		err = s.open(s.settings)
+		err = s.listenLocked(s.settings)
 	}
 
 	return s.Listening(), err
@@ -132,17 +132,17 @@ func (s *Site) Listen(q api.ListenSettings) (_ api.Listening, err error) {
 	s.port.Swap(&port{}).close() // the new settings may need the same port number
 
 	if q.Listen == "" {
-		err = s.save(settings{})
+		err = s.saveSettings(settings{})
 	} else {
-		err = s.open(settings{ListenSettings: q, Port: s.settings.Port})
+		err = s.listenLocked(settings{ListenSettings: q, Port: s.settings.Port})
 	}
 
-	s.resume()
+	s.resumeLocked()
 	return s.Listening(), err
 }
 
 // listenLocked opens a port, stores its settings and starts serving. The caller must hold s.mu.
-func (s *Site) open(wanted settings) error {
+func (s *Site) listenLocked(wanted settings) error {
 	if s.closed {
 		return api.ErrEnded
 	}
@@ -158,16 +158,16 @@ func (s *Site) open(wanted settings) error {
 
 	wanted.Port = p.address().Port
 
-	if err := s.save(wanted); err != nil {
+	if err := s.saveSettings(wanted); err != nil {
 		return errors.Join(err, p.listener.Close())
 	}
 
-	s.serve(p)
+	s.startServing(p)
 	return nil
 }
 
 // saveSettings stores the settings if they have changed. The caller must hold s.mu.
-func (s *Site) save(next settings) error {
+func (s *Site) saveSettings(next settings) error {
 	next.Version = formatVersion
 
 	if next == s.settings {

@@ -221,16 +221,16 @@ func TestAStoredPortThatIsTakenIsReportedAndTriedAgain(t *testing.T) {
 func TestARenewedCertificateIsUsed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "both.pem")
-		c := must(ownCertificate(file, "old.example"))
+		c := must(ensureSelfSigned(file, "old.example"))
 		must(0, os.WriteFile(file, nil, 0o600))
 		time.Sleep(time.Minute)
-		if !c.covers("old.example") {
+		if !c.coversHost("old.example") {
 			t.Error("a file that is being written replaced the certificate")
 		}
 
-		must(ownCertificate(file, "new.example"))
+		must(ensureSelfSigned(file, "new.example"))
 		time.Sleep(time.Minute)
-		if !c.covers("new.example") {
+		if !c.coversHost("new.example") {
 			t.Error("the new certificate is not used")
 		}
 	})
@@ -247,7 +247,7 @@ func TestLimitsOfLoginsAndRequests(t *testing.T) {
 			must(s.Login(ctx, token))
 		}
 
-		for range maxRequests {
+		for range maxOpenRequests {
 			must(s.Admit(req, token, api.Reader))
 		}
 
@@ -268,7 +268,7 @@ func TestStrangersCannotFloodTheAudit(t *testing.T) {
 		s := openSite(t, t.TempDir())
 		s.send(httptest.NewRequest("POST", "http://localhost/v1/down", nil),
 			"Authorization", "Bearer "+s.token(api.Admin, ""))
-		full := filepath.Join(s.dir, string(otherRequests))
+		full := filepath.Join(s.dir, string(requestsFile))
 		must(0, os.WriteFile(full, make([]byte, maxAuditSize), 0o600))
 
 		for range 1000 {
