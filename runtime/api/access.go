@@ -8,13 +8,13 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Role is what a client must be allowed to do for a request. The owner of a socket has all roles.
+// Role is the level of permission that a request needs. The owner of a manager's socket has all roles.
 type Role string
 
-// The roles. Each includes those before it.
+// These are the roles. Each role includes the ones before it.
 const (
 	Anyone   Role = "anyone"   // needs no token
-	Reader   Role = "reader"   // looks
+	Reader   Role = "reader"   // can only read
 	Operator Role = "operator" // changes instances and machines
 	Author   Role = "author"   // applies files
 	Admin    Role = "admin"    // changes the deployment itself, or uses the host of its manager
@@ -23,35 +23,36 @@ const (
 // Roles returns the roles that a token can have, the weakest first.
 func Roles() []Role { return []Role{Reader, Operator, Author, Admin} }
 
-// Includes reports whether a role allows all that another one does.
+// Includes reports whether r allows everything that other allows.
 func (r Role) Includes(other Role) bool {
 	needed := slices.Index(Roles(), other)
 	return other == Anyone || (needed >= 0 && slices.Index(Roles(), r) >= needed)
 }
 
-// Grant is what a token allows.
+// Grant describes what a token allows.
 type Grant struct {
-	Name        string    `json:"name"`                  // of the token, or of the user who made a link
+	Name        string    `json:"name"`                  // the name of the token, or of the user who created a link
 	Role        Role      `json:"role"`                  // reader, operator, author or admin
-	Application string    `json:"application,omitempty"` // the only application that it reaches; "" for all
+	Application string    `json:"application,omitempty"` // the only accessible application; "" for all
 	Expires     time.Time `json:"expires,omitzero"`
-	Hash        string    `json:"-"` // identifies its secret on the server
+	Hash        string    `json:"-"` // identifies the secret on the server
 }
 
 type grantKey struct{}
 
-// WithGrant returns the context of a request that came over TCP.
+// WithGrant returns a context that carries the grant of a request that came over TCP.
 func WithGrant(ctx context.Context, g Grant) context.Context {
 	return context.WithValue(ctx, grantKey{}, g)
 }
 
-// GrantOf returns the grant of a request. One that came over the socket has none, and may do everything.
+// GrantOf returns the grant in a request's context. A request that came over the unix socket has no grant, and may do
+// everything.
 func GrantOf(ctx context.Context) (g Grant, ok bool) {
 	g, ok = ctx.Value(grantKey{}).(Grant)
 	return g, ok
 }
 
-// Require returns ErrForbidden unless the request of a context has a role.
+// Require returns ErrForbidden unless the request to which ctx belongs has the given role.
 func Require(ctx context.Context, role Role) error {
 	if g, ok := GrantOf(ctx); ok && !g.Role.Includes(role) {
 		return ErrForbidden.With("role", string(role)).Errorf(
@@ -60,61 +61,70 @@ func Require(ctx context.Context, role Role) error {
 	return nil
 }
 
-// Credential is a new token, link or session. Its secret is not shown again.
+// Credential is a newly created token, link or session. Its secret is only shown this once.
 type Credential struct {
 	Grant
-	Secret      string `json:"secret"`
-	Address     string `json:"address,omitempty"`     // the URL of the manager
-	Fingerprint string `json:"fingerprint,omitempty"` // of its certificate, if it made that itself
+	Secret  string `json:"secret"`
+	Address string `json:"address,omitempty"` // the URL of the manager
+	// Fingerprint is the fingerprint of the manager's certificate, if that is self-signed.
+	Fingerprint string `json:"fingerprint,omitempty"`
 }
 
 // Token describes a token, or the links of a user.
 type Token struct {
 	Grant
-	Created  time.Time `json:"created"`
-	Link     bool      `json:"link,omitempty"`     // it stands for the links of a user, and for their sessions
-	Sessions int       `json:"sessions,omitempty"` // how many browsers are logged in with it
+	Created time.Time `json:"created"`
+	// Link is set if the entry stands for the links of a user and their sessions, rather than for a token.
+	Link     bool `json:"link,omitempty"`
+	Sessions int  `json:"sessions,omitempty"` // the number of browsers that are logged in
 }
 
 // TokenRequest describes a new token.
 type TokenRequest struct {
-	Name    string `json:"name"`              // letters, digits and ._-
-	Role    Role   `json:"role"`              // reader, operator, author or admin
-	Expires string `json:"expires,omitempty"` // how long it is valid, such as 12h; 30d by default
-	Only    bool   `json:"only,omitempty"`    // for a reader: it reaches no other application of the deployment
+	Name string `json:"name"` // letters, digits and ._-
+	Role Role   `json:"role"` // reader, operator, author or admin
+	// Expires is how long the token is valid, such as 12h. The default is 30d.
+	Expires string `json:"expires,omitempty"`
+	// Only limits a reader's token to the application of the request.
+	Only bool `json:"only,omitempty"`
 }
 
-// LinkRequest describes a link that logs a browser in, once.
+// LinkRequest describes a one-time link that logs a browser in.
 type LinkRequest struct {
-	// Role is that of the caller by default, but at most author. With reader, the link reaches no other application.
+	// Role defaults to the caller's role, but to no more than author. With reader, the link is limited to the
+	// application of the request.
 	Role   Role `json:"role,omitempty"`
 	Tunnel bool `json:"tunnel,omitempty"` // the browser comes through /v1/tunnel, so no port is opened
 }
 
-// LoginRequest begins a session.
+// LoginRequest starts a session.
 type LoginRequest struct {
 	Secret string `json:"secret"` // a token, or the code of a link
 }
 
 // ListenSettings say where a manager listens on TCP.
 type ListenSettings struct {
-	Listen      string `json:"listen,omitempty"`      // HOST:PORT; "" for loopback, and only for tokens and links
-	URL         string `json:"url,omitempty"`         // the address that users type, if it is another one
-	Certificate string `json:"certificate,omitempty"` // a PEM file on the host of the manager; "" for one of its own
-	Key         string `json:"key,omitempty"`         // the PEM file with the key of the certificate
-	Historical  bool   `json:"historical,omitempty"`  // also serve the REST interface of the historical Roboconf
+	// Listen is the address to listen on, as HOST:PORT. If it is "", the manager only listens on loopback, and only for
+	// tokens and links.
+	Listen string `json:"listen,omitempty"`
+	URL    string `json:"url,omitempty"` // the address that users type, if it is different
+	// Certificate is a PEM file on the manager's host. If it is "", the manager uses a self-signed certificate.
+	Certificate string `json:"certificate,omitempty"`
+	Key         string `json:"key,omitempty"`        // the PEM file with the key of the certificate
+	Historical  bool   `json:"historical,omitempty"` // also serve the REST interface of the historical Roboconf
 }
 
 // Listening describes the TCP port of a manager.
 type Listening struct {
 	ListenSettings
-	Address     string    `json:"address,omitempty"`     // its URL; "" if it does not listen
-	Fingerprint string    `json:"fingerprint,omitempty"` // of its certificate, if it made that itself
-	PEM         string    `json:"pem,omitempty"`         // that certificate
-	Problem     i18n.Text `json:"problem,omitempty"`     // why it does not listen although it should
+	Address string `json:"address,omitempty"` // the manager's URL; "" if it does not listen
+	// Fingerprint is the fingerprint of the manager's certificate, if that is self-signed.
+	Fingerprint string    `json:"fingerprint,omitempty"`
+	PEM         string    `json:"pem,omitempty"`     // the self-signed certificate
+	Problem     i18n.Text `json:"problem,omitempty"` // why the manager fails to listen
 }
 
-// TunnelRequest has what a browser sends as its body.
+// TunnelRequest carries the bytes that a browser sends, as its body.
 type TunnelRequest struct{ Body }
 
 // TunnelPart is a part of what the manager sends to the browser.
@@ -124,12 +134,12 @@ type TunnelPart struct {
 
 // AuditRecord describes a request over TCP.
 type AuditRecord struct {
-	Time    time.Time `json:"time"`           // when it began
-	ID      string    `json:"id"`             // as in the header Roboconf-Request of its response
-	Client  string    `json:"client"`         // the address that it came from
-	Name    string    `json:"name,omitempty"` // of its token; "" without a valid one
+	Time    time.Time `json:"time"`           // when the request started
+	ID      string    `json:"id"`             // the value of the response header Roboconf-Request
+	Client  string    `json:"client"`         // the client's address
+	Name    string    `json:"name,omitempty"` // the name of the token; "" without a valid token
 	Role    Role      `json:"role,omitempty"`
-	Request string    `json:"request"` // its method and its path
+	Request string    `json:"request"` // the method and the path
 	Status  int       `json:"status"`
-	Millis  int64     `json:"millis"` // how long it took
+	Millis  int64     `json:"millis"` // the duration of the request, in milliseconds
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// App is a snapshot of an application. Callers must not change what it refers to.
+// App is a snapshot of an application. Callers must not change the data that it refers to.
 type App struct {
 	status.Summary
 	Version   uint64
@@ -19,20 +19,21 @@ type App struct {
 	Instances []*model.Instance
 	Statuses  []status.Status // parents first
 	Recipes   []operation.Recipe
-	// Requested has the properties that each machine was requested with, by path. Events lack them, see GetRequested.
+	// Requested has the properties with which each machine was requested, by path. Events omit them; see GetRequested.
 	Requested map[string]map[string]string `json:"-"`
-	// OutdatedContainers are the paths of the machines that were requested with other settings than the last rollout
-	// has. Only the manager knows them, and only once the application has settled.
+	// OutdatedContainers are the paths of the machines that were requested with settings that differ from the last
+	// rollout. Only the manager knows them, and only once the application has settled.
 	OutdatedContainers []string `json:"-"`
-	// Barrier says whether it has settled. A manager of an earlier release does not tell.
+	// Barrier says whether the application has settled. Older managers leave it empty.
 	Barrier barrier.Result `json:",omitzero"`
 	// Recovering means that started instances may fail requests until they have applied their imports. Only the manager
 	// knows it.
 	Recovering bool `json:"-"`
-	// Automation are the commands, rules and probes. Measured values change without the Version.
+	// Automation holds the commands, rules and probes. Measured values change without a new Version.
 	Automation status.Automation
-	Rollout    status.RolloutStatus // the last one
-	Damaged    string               // why it could not be read (MG-53); the other fields are empty then
+	Rollout    status.RolloutStatus // the last rollout
+	// Damaged says why the application could not be read (MG-53). If it is set, the other fields are empty.
+	Damaged string
 }
 
 // Status returns the status of one instance.
@@ -44,17 +45,18 @@ func (a App) Status(path string) (status.Status, bool) {
 	return a.Statuses[i], true
 }
 
-// All reports whether every instance is in a state. It is true without instances.
+// All reports whether every instance is in the given state. It is true if there are no instances.
 func (a App) All(state lifecycle.State) bool {
 	return !slices.ContainsFunc(a.Statuses, func(s status.Status) bool { return s.State != state })
 }
 
-// Stored returns the snapshot for a reader that hears no agent: the states on all existing machines are Unknown.
+// Stored returns a copy of the snapshot for a reader that has no contact with the agents: all instances on existing
+// machines are marked Unknown.
 func (a App) Stored() App {
 	a.Statuses = slices.Clone(a.Statuses)
 	a.Barrier = barrier.Because(barrier.Unheard, "")
 
-	exists := map[string]bool{} // whether the machine of an instance does, by path
+	exists := map[string]bool{} // whether the machine of an instance exists, by path
 	for i := range a.Statuses {
 		st := &a.Statuses[i]
 		st.Unknown = exists[model.Parent(st.Path)]
@@ -67,7 +69,8 @@ func (a App) Stored() App {
 	return a
 }
 
-// Info summarizes an application (MG-72): how many instances are in each state, and the worst problem, "" for none.
+// Info summarizes an application (MG-72). It returns the number of instances in each state, and the worst problem,
+// which is "" if there is none.
 func (a App) Info() (count map[lifecycle.State]int, worst i18n.Text) {
 	count = map[lifecycle.State]int{}
 	rank := 0
@@ -93,7 +96,8 @@ func (a App) Info() (count map[lifecycle.State]int, worst i18n.Text) {
 	return count, worst
 }
 
-// SilentMachines returns the paths of the machines whose instances have only a last known state.
+// SilentMachines returns the paths of the machines whose agents do not answer, so that only the last known state of
+// their instances is available.
 func (a App) SilentMachines() (paths []string) {
 	for _, st := range a.Statuses {
 		if st.Machine && (st.Unknown || st.Unreachable != nil) {

@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// The routes for the backups of one server.
+// These are the routes for the data backups of a single-server environment.
 var (
 	PostBackupRun = route[None, Report]("POST /v1/backups", Operator, Stream,
 		"Backs up the data of one server now, with texts about the progress")
@@ -24,59 +24,59 @@ var (
 // ErrBackupKey asks for the key of the backups.
 var ErrBackupKey = define("backup_key", http.StatusConflict, "the key of the backups is missing or wrong")
 
-// BackupRequest names a backup of the data.
+// BackupRequest selects a data backup.
 type BackupRequest struct {
-	ID  string `json:"id,omitempty"`  // by default the latest
-	Key string `json:"key,omitempty"` // by default the one that the server has
+	ID  string `json:"id,omitempty"`  // the backup; by default the latest
+	Key string `json:"key,omitempty"` // the key; by default the server's key
 }
 
-// DataRestoreRequest has the key as its body, which is empty for the one that the server has.
+// DataRestoreRequest restores a data backup. Its body is the key of the backup, or empty to use the server's key.
 type DataRestoreRequest struct {
 	Body
-	ID      string `json:"id,omitempty"`      // by default the latest
-	Archive bool   `json:"archive,omitempty"` // the body is a fetched backup instead
+	ID      string `json:"id,omitempty"`      // the backup; by default the latest
+	Archive bool   `json:"archive,omitempty"` // the body is a fetched backup instead of a key
 }
 
-// DataBackup is a backup of the data of one server.
+// DataBackup describes a backup of the data of a single-server environment.
 type DataBackup struct {
 	ID    string    `json:"id"`
 	Time  time.Time `json:"time"`
 	Host  string    `json:"host"`  // the name of the server
 	Bytes int64     `json:"bytes"` // the size before compression
-	// Series changes when data start empty. A backup only displaces older ones of its series.
+	// Series changes whenever the data start empty. A backup only replaces older backups of the same series.
 	Series string `json:"series"`
-	// Incomplete is set if it lacks data that a server had only in memory.
+	// Incomplete is set if the backup lacks data that a server had only in memory.
 	Incomplete bool `json:"incomplete,omitempty"`
 }
 
 // BackupChunk is a part of a fetched backup.
 type BackupChunk struct {
-	Backup *DataBackup `json:"backup,omitempty"` // only in the first one
+	Backup *DataBackup `json:"backup,omitempty"` // only set in the first chunk
 	Data   []byte      `json:"data,omitempty"`
 }
 
-// BackupAccessRequest tells the server what its user knows.
+// BackupAccessRequest tells the server what the user knows about the backups.
 type BackupAccessRequest struct {
 	HostKeys []string `json:"hostKeys,omitempty"` // the public keys of the SFTP host
-	KeyGiven bool     `json:"keyGiven,omitempty"` // the user has got the key
+	KeyGiven bool     `json:"keyGiven,omitempty"` // the user has received the key
 }
 
-// BackupAccess has what opens the backups.
+// BackupAccess has the keys that give access to the backups.
 type BackupAccess struct {
-	Key      string `json:"key"`      // it encrypts them
-	KeyGiven bool   `json:"keyGiven"` // a user has got it
-	// AuthorizedKey is the line with which an SFTP host admits the server.
+	Key      string `json:"key"`      // the key that encrypts the backups
+	KeyGiven bool   `json:"keyGiven"` // a user has received the key
+	// AuthorizedKey is the line that an SFTP host needs in order to accept the server.
 	AuthorizedKey string `json:"authorizedKey"`
-	Works         bool   `json:"works"` // the last backup to this place was good
+	Works         bool   `json:"works"` // the last backup to this destination succeeded
 }
 
-// BackupStatus says how old the backups of one server are.
+// BackupStatus says how recent the backups of a single-server environment are.
 type BackupStatus struct {
-	Place string    `json:"place,omitempty"` // missing if none are made
-	Last  time.Time `json:"last,omitzero"`   // the time of the last good one
+	Place string    `json:"place,omitempty"` // the destination; missing if no backups are made
+	Last  time.Time `json:"last,omitzero"`   // the time of the last successful backup
 	Next  time.Time `json:"next,omitzero"`
-	// Omitted names the data that the last one has left out, because of the settings of the application.
+	// Omitted names the data that the last backup left out because of the application's settings.
 	Omitted    []i18n.Text `json:"omitted,omitempty"`
-	Alarms     []i18n.Text `json:"alarms,omitempty"`     // about backups that are late, incomplete or have failed
-	KeyPending bool        `json:"keyPending,omitempty"` // no user has got the key yet
+	Alarms     []i18n.Text `json:"alarms,omitempty"`     // alerts about late, incomplete or failed backups
+	KeyPending bool        `json:"keyPending,omitempty"` // no user has received the key yet
 }

@@ -6,7 +6,9 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Confirm returns an error unless the caller may stop or destroy something in an environment.
+// Confirm returns an error unless the caller may perform an action that stops or destroys something. The caller must
+// have given the environment's name if the environment is protected or the caller is interactive. Without an
+// environment, no confirmation is needed.
 func (c Caller) Confirm(environment string, action i18n.Text) error {
 	switch question := ErrConfirm.With("environment", environment).WithText("action", action); {
 	case environment == "":
@@ -21,7 +23,7 @@ func (c Caller) Confirm(environment string, action i18n.Text) error {
 	return nil
 }
 
-// CheckName returns ErrWrongName unless an answer is the name of an environment.
+// CheckName returns ErrWrongName unless the user's answer is the name of the environment.
 func CheckName(answer, environment string) error {
 	answer = strings.TrimSpace(answer)
 	if answer == environment {

@@ -6,13 +6,13 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// Locale says how texts are written for a user.
+// Locale is the language and the time zone in which texts are written for a user.
 type Locale struct {
 	Lang   string `json:"lang,omitempty"`   // en or fr; en by default
-	Offset int    `json:"offset,omitempty"` // of the time zone, in minutes east of UTC
+	Offset int    `json:"offset,omitempty"` // the time zone, in minutes east of UTC
 }
 
-// Journal names a list that only grows.
+// Journal names an append-only list of entries.
 type Journal string
 
 // The journals.
@@ -22,17 +22,20 @@ const (
 	ActionsJournal  Journal = "actions"
 )
 
-// ConsoleQuery selects what the console follows besides the states.
+// ConsoleQuery selects what the console follows in addition to the states of instances.
 type ConsoleQuery struct {
 	Locale
 	Journal Journal `json:"journal,omitempty"` // timeline, logs or actions; missing for none
-	Path    string  `json:"path,omitempty"`    // only the entries of this instance and of those below it
-	After   uint64  `json:"after,omitempty"`   // only the entries with a higher seq
-	Limit   int     `json:"limit,omitempty"`   // of the entries of one value, the newest; 500 by default, 8000 at most
-	Search  string  `json:"search,omitempty"`  // for logs and actions: only the lines that pass this filter
+	// Path limits the entries to this instance and the instances below it.
+	Path  string `json:"path,omitempty"`
+	After uint64 `json:"after,omitempty"` // only the entries with a higher seq
+	// Limit is the maximum number of entries in one update; the newest are kept. The default is 500, and the maximum
+	// 8000.
+	Limit  int    `json:"limit,omitempty"`
+	Search string `json:"search,omitempty"` // for logs and actions: only lines that match this filter
 }
 
-// ConsoleUpdate is what has changed since the value before it. An empty one shows that the connection works.
+// ConsoleUpdate has what has changed since the previous update. An empty update shows that the connection still works.
 type ConsoleUpdate struct {
 	Summary *Card          `json:"summary,omitempty"` // the application and its health
 	Model   bool           `json:"model,omitempty"`   // the model has changed, and with it the picture
@@ -41,7 +44,7 @@ type ConsoleUpdate struct {
 	Entries []JournalEntry `json:"entries,omitempty"` // the oldest first
 }
 
-// Tone is the class of a state, which selects its colour.
+// Tone is the category of a state, which determines its colour.
 type Tone string
 
 // The tones.
@@ -54,7 +57,7 @@ const (
 	ToneUnknown Tone = "unknown"
 )
 
-// Badge is a state for users.
+// Badge is a state as users see it: a label with a colour.
 type Badge struct {
 	Tone  Tone   `json:"tone"` // ok, busy, waiting, failed, off or unknown
 	Label string `json:"label"`
@@ -66,7 +69,7 @@ type InstanceRow struct {
 	Component string    `json:"component"`
 	State     Badge     `json:"state"`
 	Since     time.Time `json:"since,omitzero"`
-	Tag       string    `json:"tag,omitempty"` // its part in a rollout
+	Tag       string    `json:"tag,omitempty"` // the instance's role in a rollout
 	Details   string    `json:"details,omitempty"`
 }
 
@@ -95,17 +98,18 @@ const (
 	DiffPage         PageName = "diff"
 )
 
-// PageQuery selects a page.
+// PageQuery selects a page of the console.
 type PageQuery struct {
 	Locale
-	View    PageName `json:"view"`              // applications, instance, plan, rollout, rules, costs, drift or diff
-	Path    string   `json:"path,omitempty"`    // for instance: its path
-	Release int      `json:"release,omitempty"` // for plan: return to this release; for diff: the newer one
-	From    int      `json:"from,omitempty"`    // for diff: the older release
-	Restart bool     `json:"restart,omitempty"` // for plan: upgrade all outdated instances in place
+	View PageName `json:"view"`           // applications, instance, plan, rollout, rules, costs, drift or diff
+	Path string   `json:"path,omitempty"` // for instance: the path of the instance
+	// Release is the release to roll back to for the view plan, and the newer release for the view diff.
+	Release int  `json:"release,omitempty"`
+	From    int  `json:"from,omitempty"`    // for diff: the older release
+	Restart bool `json:"restart,omitempty"` // for plan: upgrade all outdated instances in place
 }
 
-// Page is a view of the console. Its texts are for users, and may change with any version.
+// Page is a view of the console. Its texts are meant for users, and may change with any version.
 type Page struct {
 	Sections []Section `json:"sections"`
 }
@@ -122,7 +126,7 @@ type Section struct {
 type Card struct {
 	Title  string     `json:"title"`
 	Badges []Badge    `json:"badges,omitempty"`
-	Shares []Share    `json:"shares,omitempty"` // the parts of a bar
+	Shares []Share    `json:"shares,omitempty"` // the segments of a bar chart
 	Stages []Badge    `json:"stages,omitempty"`
 	Lines  []string   `json:"lines,omitempty"`
 	Output []string   `json:"output,omitempty"` // lines whose columns are aligned
@@ -133,19 +137,19 @@ type Card struct {
 	Links  []PageLink `json:"links,omitempty"`
 }
 
-// CardLine is a line of a diff, with its sign.
+// CardLine is a line of a diff, including its + or - sign.
 type CardLine struct {
-	Tone Tone   `json:"tone,omitempty"` // ok if it is added, failed if it is removed, off for a heading
+	Tone Tone   `json:"tone,omitempty"` // ok for an added line, failed for a removed line, off for a heading
 	Text string `json:"text"`
 }
 
-// Share is a part of a bar.
+// Share is a segment of a bar chart.
 type Share struct {
 	Tone  Tone `json:"tone"`
 	Count int  `json:"count"`
 }
 
-// Fact is a text or a time with its name.
+// Fact is a labelled text or time.
 type Fact struct {
 	Name string    `json:"name"`
 	Text string    `json:"text,omitempty"`
@@ -159,19 +163,19 @@ type Chart struct {
 	Step   int            `json:"step"` // seconds from one point to the next, unless values are missing
 }
 
-// Act is a request that the console offers.
+// Act is an action that the console offers, with the request that performs it.
 type Act struct {
 	Title   string `json:"title"`
 	Route   string `json:"route"`             // the path of a POST, after /v1/
-	Body    string `json:"body"`              // its parameters, as JSON
-	Command string `json:"command"`           // the command that does the same, quoted for a shell
-	Warning string `json:"warning,omitempty"` // what it may harm
+	Body    string `json:"body"`              // the parameters of the request, as JSON
+	Command string `json:"command"`           // the equivalent command line, quoted for a shell
+	Warning string `json:"warning,omitempty"` // the harm that the action may do
 	Confirm string `json:"confirm,omitempty"` // the name of the environment, if the user has to type it
-	Off     string `json:"off,omitempty"`     // why the caller cannot do it now
+	Off     string `json:"off,omitempty"`     // why the action is disabled; missing if it is available
 }
 
-// PageLink leads to another view.
+// PageLink is a link to another view of the console.
 type PageLink struct {
 	Title    string `json:"title"`
-	Fragment string `json:"fragment"` // of the address of the console, without #
+	Fragment string `json:"fragment"` // the fragment of the console's URL, without #
 }

@@ -11,16 +11,16 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Origin is the state of the project from which a client has sent a release. It is not verified.
+// Origin describes the state of the project from which a client sent a release. It is not verified.
 type Origin struct {
-	Commit   string `json:"commit,omitempty"`   // of git, in full; missing if the project has none
-	Subject  string `json:"subject,omitempty"`  // the first line of its message
+	Commit   string `json:"commit,omitempty"`   // the full git commit; missing if the project has none
+	Subject  string `json:"subject,omitempty"`  // the first line of the commit message
 	Modified bool   `json:"modified,omitempty"` // the files differed from that commit
-	Folder   string `json:"folder,omitempty"`   // the name of the folder of the model in the project, if it has one
+	Folder   string `json:"folder,omitempty"`   // the name of the model's folder in the project, if there is one
 	Snapshot string `json:"snapshot,omitempty"` // identifies the copy of uncommitted source that the client keeps
 }
 
-// Encode returns the value of Caller.Origin.
+// Encode returns the origin in the format of Caller.Origin.
 func (o Origin) Encode() string {
 	v := url.Values{"commit": {o.Commit}, "subject": {brief(o.Subject)}, "folder": {o.Folder}, "snapshot": {o.Snapshot}}
 	if o.Modified {
@@ -29,7 +29,7 @@ func (o Origin) Encode() string {
 	return v.Encode()
 }
 
-// Path returns the path in the project for a path in its model.
+// Path converts a path that is relative to the model into a path that is relative to the project.
 func (o Origin) Path(name string) string { return strings.TrimPrefix(path.Join(o.Folder, name), "../") }
 
 var (
@@ -37,9 +37,9 @@ var (
 	folderName = regexp.MustCompile(`^\w[\w.-]{0,63}$`)
 )
 
-// ParseOrigin is the inverse of Origin.Encode. It drops wrong parts, because other clients pass them to git.
+// ParseOrigin is the inverse of Origin.Encode. It drops invalid fields, because other clients pass them to git.
 func ParseOrigin(text string) Origin {
-	v, _ := url.ParseQuery(text) // it returns the valid parts
+	v, _ := url.ParseQuery(text) // returns the valid parts despite an error
 	return Origin{
 		Commit:   objectName.FindString(v.Get("commit")),
 		Subject:  brief(v.Get("subject")),
@@ -49,42 +49,44 @@ func ParseOrigin(text string) Origin {
 	}
 }
 
-// brief returns the start of a text, with blanks for control characters.
+// truncateLine returns the first 120 characters of a text, with control characters replaced by spaces.
 func brief(text string) string {
 	const limit = 120
 	runes := []rune(strings.Join(strings.FieldsFunc(text, unicode.IsControl), " "))
 	return string(runes[:min(len(runes), limit)])
 }
 
-// DiffQuery selects two sets of files. By default they are the current release and the one before it.
+// DiffQuery selects the two sets of files to compare. By default they are the current release and the previous one.
 type DiffQuery struct {
-	Release int    `json:"release,omitempty"` // the newer release
-	Digest  string `json:"digest,omitempty"`  // in its place, the files of this plan, which was made last
-	From    int    `json:"from,omitempty"`    // the older release; for a plan, the current one by default
+	Release int `json:"release,omitempty"` // the newer release
+	// Digest selects the files of a plan instead of the newer release. The plan must be the last one that was made.
+	Digest string `json:"digest,omitempty"`
+	From   int    `json:"from,omitempty"` // the older release; for a plan, the current release by default
 }
 
-// Diff is how two sets of files differ. It has no secret.
+// Diff describes how two sets of files differ. It contains no secrets.
 type Diff struct {
-	From   int           `json:"from"`         // the older release; 0 if none is kept, and then nothing is compared
-	To     int           `json:"to"`           // the newer release; 0 for files that are none yet
-	Old    Origin        `json:"old,omitzero"` // of the older release
-	New    Origin        `json:"new,omitzero"` // of the newer files
+	// From is the older release. It is 0 if no such release is kept; nothing is compared then.
+	From   int           `json:"from"`
+	To     int           `json:"to"`           // the newer release; 0 if the files are not a release yet
+	Old    Origin        `json:"old,omitzero"` // the origin of the older release
+	New    Origin        `json:"new,omitzero"` // the origin of the newer files
 	Values []ValueChange `json:"values,omitempty"`
 	Files  []FileDiff    `json:"files,omitempty"`
-	// Images are the components that were built again. A manager does not have their source.
+	// Images are the components whose images were rebuilt. The manager does not have their source code.
 	Images []string `json:"images,omitempty"`
-	// Source is set by a client that has added the source of those images to the files.
+	// Source is set by a client that has added the source code of the rebuilt images to the files.
 	Source bool `json:"source,omitempty"`
 }
 
-// ValueChange is a variable with another value.
+// ValueChange describes a variable whose value has changed.
 type ValueChange struct {
 	Name   string   `json:"name"`
-	Of     []string `json:"of"`               // the paths of its instances, or the names of its components
+	Of     []string `json:"of"`               // the paths of the affected instances, or the names of the components
 	Change Change   `json:"change"`           // added, removed or changed
-	Old    string   `json:"old,omitempty"`    // its former value
-	New    string   `json:"new,omitempty"`    // its new value
-	Secret bool     `json:"secret,omitempty"` // both values are left out, because one is a secret or looks like one
+	Old    string   `json:"old,omitempty"`    // the previous value
+	New    string   `json:"new,omitempty"`    // the new value
+	Secret bool     `json:"secret,omitempty"` // both values are omitted, because one is or looks like a secret
 }
 
 // Words describes the change for users, as in "Worker.flour: 1 -> 2 (/w1/worker)".
@@ -107,14 +109,14 @@ func (v ValueChange) Words() i18n.Text {
 	return i18n.Textf("%s: %s -> %s (%s)", v.Name, old, next, Few(v.Of))
 }
 
-// FileDiff is a file with another content or mode.
+// FileDiff describes a file whose content or mode has changed.
 type FileDiff struct {
-	Path    string `json:"path"`              // in the project of the user
+	Path    string `json:"path"`              // the path in the user's project
 	Change  Change `json:"change"`            // added, removed, changed or mode
-	Added   int    `json:"added,omitempty"`   // the number of new lines
-	Removed int    `json:"removed,omitempty"` // the number of lines that are gone
-	Hunks   string `json:"hunks,omitempty"`   // as in a unified diff; what looks like a secret is masked
-	// Omitted says why it has no hunks: private, binary, large, role or unavailable.
+	Added   int    `json:"added,omitempty"`   // the number of added lines
+	Removed int    `json:"removed,omitempty"` // the number of removed lines
+	Hunks   string `json:"hunks,omitempty"`   // as in a unified diff; anything that looks like a secret is masked
+	// Omitted says why the hunks are missing: private, binary, large, role or unavailable.
 	Omitted Omission `json:"omitted,omitempty"`
 }
 
@@ -126,7 +128,7 @@ const (
 	ChangeAdded   Change = "added"
 	ChangeRemoved Change = "removed"
 	ChangeContent Change = "changed"
-	ChangeMode    Change = "mode" // only whether it is a program
+	ChangeMode    Change = "mode" // only the executable bit has changed
 )
 
 // Omission is why the lines of a file are not shown.
@@ -134,9 +136,9 @@ type Omission string
 
 // The omissions.
 const (
-	OmitPrivate     Omission = "private" // such files have keys or passwords
+	OmitPrivate     Omission = "private" // such files contain keys or passwords
 	OmitBinary      Omission = "binary"
-	OmitLarge       Omission = "large" // the file, or the whole diff
-	OmitRole        Omission = "role"  // lines need the role author
+	OmitLarge       Omission = "large" // the file or the whole diff is too large
+	OmitRole        Omission = "role"  // only the author role may see lines
 	OmitUnavailable Omission = "unavailable"
 )

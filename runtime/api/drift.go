@@ -2,21 +2,21 @@ package api
 
 import "strings"
 
-// Drift is how a machine differs from what the manager made.
+// Drift is a difference between a machine and what the manager created.
 type Drift struct {
 	Path string `json:"path"` // the path of the machine
 	What string `json:"what"` // a keyword for what differs, such as machine, size, "volume NAME" or "label NAME"
-	Want string `json:"want"` // what the manager made
+	Want string `json:"want"` // what the manager created
 	Has  string `json:"has"`  // what is there now
 }
 
-// Gone is what a machine is that does not exist any more.
+// Gone is the value of Drift.Has for a machine that no longer exists.
 const Gone = "gone"
 
-// DriftKind is the property of a machine that differs. Targets may report others than those below.
+// DriftKind is the property of a machine that differs. Targets may report kinds that are not listed here.
 type DriftKind string
 
-// The kinds. They are keywords, which targets report, clients send back and deployments store, so they never change.
+// These kinds are keywords that targets report, clients send back and deployments store, so they must never change.
 const (
 	DriftOfMachine       DriftKind = "machine"
 	DriftOfAddress       DriftKind = "address"
@@ -38,7 +38,7 @@ func (d Drift) Subject() (kind DriftKind, name string) {
 	return DriftKind(d.What), ""
 }
 
-// Choices returns what can be done about it.
+// Choices returns the ways in which the drift can be resolved.
 func (d Drift) Choices() []string {
 	kind, _ := d.Subject()
 	if kind == DriftOfMachine && d.Has == Gone {
@@ -59,14 +59,14 @@ func (d Drift) IsLabel() bool {
 	return kind == DriftOfLabel || kind == DriftOfLabels
 }
 
-// What can be done about a Drift.
+// These are the ways to resolve a Drift.
 const (
-	DriftRepair  = "repair"  // start the machine again, give it its address, its volumes and its labels
+	DriftRepair  = "repair"  // restart the machine, and restore its address, volumes and labels
 	DriftReplace = "replace" // undeploy the machine, then create a new one
-	DriftAccept  = "accept"  // do not report it any more
+	DriftAccept  = "accept"  // stop reporting the drift
 )
 
-// DriftRequest says what is done about a Drift.
+// DriftRequest says how a Drift is resolved.
 type DriftRequest struct {
 	Drift
 	Choice string `json:"choice"` // repair, replace or accept

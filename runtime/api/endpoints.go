@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// EndpointAt returns how users reach the port inner of a machine at host:outer: a URL if web servers usually have that
-// port, otherwise ADDRESS:PORT, followed by the protocol unless it is tcp.
+// EndpointAt returns the endpoint at which users reach the port inner of a machine, which is published at host:outer.
+// It is a URL if inner is a typical port of web servers. Otherwise it is ADDRESS:PORT, followed by the protocol unless
+// that is tcp.
 func EndpointAt(host string, outer, inner int, protocol string) string {
 	address := net.JoinHostPort(host, strconv.Itoa(outer))
 	switch {
@@ -25,7 +26,7 @@ func EndpointAt(host string, outer, inner int, protocol string) string {
 	return address
 }
 
-// PublishedEndpoints returns the endpoints of Instance.Published.
+// PublishedEndpoints converts a value of Instance.Published to endpoints.
 func PublishedEndpoints(published string) (endpoints []string) {
 	for _, port := range strings.Fields(published) {
 		outside, inside, _ := strings.Cut(port, "->")
@@ -34,7 +35,7 @@ func PublishedEndpoints(published string) (endpoints []string) {
 			protocol = "tcp"
 		}
 
-		host, outside, _ := net.SplitHostPort(outside) // the numbers are checked
+		host, outside, _ := net.SplitHostPort(outside) // the port numbers are checked below
 		outer, _ := strconv.Atoi(outside)
 		if inner, _ := strconv.Atoi(inside); inner > 0 && outer > 0 {
 			endpoints = append(endpoints, EndpointAt(host, outer, inner, protocol))
@@ -44,7 +45,7 @@ func PublishedEndpoints(published string) (endpoints []string) {
 	return endpoints
 }
 
-// MainEndpoint returns the address of an application among its endpoints: the first URL, otherwise the first one.
+// MainEndpoint picks the address of an application from its endpoints: the first URL, or else the first endpoint.
 func MainEndpoint(endpoints []string) string {
 	if len(endpoints) == 0 {
 		return ""
@@ -52,7 +53,7 @@ func MainEndpoint(endpoints []string) string {
 	return endpoints[max(0, slices.IndexFunc(endpoints, func(e string) bool { return strings.Contains(e, "://") }))]
 }
 
-// SetEndpoint sets Endpoint from those of the instances. A URL that it has already stays.
+// SetEndpoint sets s.Endpoint to the main endpoint of the instances. If s.Endpoint is already a URL, it is kept.
 func (s *Status) SetEndpoint() {
 	all := strings.Fields(s.Endpoint)
 	for _, i := range s.Instances {

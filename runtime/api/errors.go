@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Code is the kind of an error, for programs.
+// Code identifies the kind of an error for programs.
 type Code string
 
 // Error is the last line of a response to a request that failed.
@@ -21,7 +21,7 @@ type Error struct {
 	cause error
 }
 
-// The errors. Callers ask for them with errors.Is.
+// These are the errors of the API. Callers test for them with errors.Is.
 var (
 	ErrBadRequest = define("bad_request", http.StatusBadRequest, "the parameters are wrong")
 	ErrUntrusted  = define("untrusted", http.StatusForbidden,
@@ -60,8 +60,8 @@ var (
 	ErrFiles     = define("invalid_files", http.StatusUnprocessableEntity, "the files have severe problems")
 	ErrHeld      = define("in_use", http.StatusLocked, "the deployment is in use by another roboconf")
 
-	// ErrConfirm refuses to stop or destroy something in an environment. The same request passes with its name in
-	// Caller.Confirmed.
+	// ErrConfirm refuses to stop or destroy something in an environment without a confirmation. The same request
+	// succeeds with the environment's name in Caller.Confirmed.
 	ErrConfirm = define("confirmation_needed", http.StatusPreconditionRequired,
 		"the name of the environment is needed", "environment", "action", "steps", "stepCount", "digest", "losses")
 	ErrWrongName = define("wrong_confirmation", http.StatusPreconditionFailed,
@@ -81,19 +81,20 @@ var (
 	ErrUnresponsive = define("unresponsive", http.StatusGatewayTimeout, "does not answer")
 )
 
-// ErrorKind describes the errors with one code.
+// ErrorKind describes the errors that share one code.
 type ErrorKind struct {
 	Code    Code
-	Status  int // of the response, unless it has values before the error
+	Status  int // the HTTP status, unless values were sent before the error
 	Message i18n.Text
-	Args    []string // that it may have
+	Args    []string // the names of the arguments that the error may have
 }
 
 var errorKinds []ErrorKind
 
-// ErrorKinds returns all codes.
+// ErrorKinds returns the descriptions of all error codes.
 func ErrorKinds() []ErrorKind { return slices.Clone(errorKinds) }
 
+// defineError registers a kind of error, and returns an error of that kind.
 func define(code Code, status int, message i18n.Text, args ...string) *Error {
 	errorKinds = append(errorKinds, ErrorKind{code, status, message, args})
 	return &Error{Message: message, Code: code}
@@ -105,13 +106,13 @@ func (e *Error) Unwrap() error { return e.cause }
 // Words returns the message.
 func (e *Error) Words() i18n.Text { return e.Message }
 
-// Is reports whether an error has the same code.
+// Is reports whether target is an Error with the same code.
 func (e *Error) Is(target error) bool {
 	other, ok := target.(*Error)
 	return ok && other.Code == e.Code
 }
 
-// Status returns the status of a response with only this error.
+// Status returns the HTTP status of a response that consists only of this error.
 func (e *Error) Status() int {
 	if at := slices.IndexFunc(errorKinds, func(k ErrorKind) bool { return k.Code == e.Code }); at >= 0 {
 		return errorKinds[at].Status
@@ -119,7 +120,7 @@ func (e *Error) Status() int {
 	return http.StatusConflict
 }
 
-// SetHeaders sets the headers that go with the status, see RFC 9110, section 15.5.2, and RFC 6585, section 4.
+// SetHeaders sets the headers that the error's status requires; see RFC 9110, section 15.5.2, and RFC 6585, section 4.
 func (e *Error) SetHeaders(h http.Header) {
 	switch e.Status() {
 	case http.StatusUnauthorized:
@@ -129,16 +130,16 @@ func (e *Error) SetHeaders(h http.Header) {
 	}
 }
 
-// Errorf returns an error with this code and another message.
+// Errorf returns an error with the same code and arguments, but with the formatted message.
 func (e *Error) Errorf(format i18n.Text, args ...any) *Error {
 	cause := i18n.Errorf(format, args...)
 	return &Error{Message: i18n.FromError(cause), Code: e.Code, Args: e.Args, cause: cause}
 }
 
-// With returns the error with one more argument.
+// With returns a copy of the error with an additional argument. An existing argument of that name is kept.
 func (e *Error) With(name, value string) *Error { return e.WithText(name, i18n.Raw(value)) }
 
-// WithText is With for an argument that clients show to users.
+// WithText is like With, for a translatable argument that clients show to users.
 func (e *Error) WithText(name string, value i18n.Text) *Error {
 	with := *e
 	with.Args = map[string]i18n.Text{name: value}
@@ -146,10 +147,10 @@ func (e *Error) WithText(name string, value i18n.Text) *Error {
 	return &with
 }
 
-// Arg returns an argument of the Error that an error wraps; "" if it has none.
+// Arg returns the named argument of the Error that err wraps, or "" if there is none.
 func Arg(err error, name string) string { return ArgText(err, name).String() }
 
-// ArgText is Arg for an argument that is shown to users.
+// ArgText is like Arg, for a translatable argument that is shown to users.
 func ArgText(err error, name string) i18n.Text {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Args[name]
@@ -157,9 +158,10 @@ func ArgText(err error, name string) i18n.Text {
 	return ""
 }
 
-// ArgUnbuilt is an argument of ErrRefused: the components whose images must be built before there is a plan.
+// ArgUnbuilt is an argument of ErrRefused. It lists the components whose images must be built before a plan can be
+// made.
 const ArgUnbuilt = "unbuilt"
 
-// ArgInstalls is an argument of ErrRestart: the host of the manager is created once the plan is approved. That plan
-// does not know which secrets and permissions it has.
+// ArgInstalls is an argument of ErrRestart. It means that the manager's host is only created once the plan is approved,
+// so the plan does not know which secrets and permissions that host has.
 const ArgInstalls = "installs"

@@ -2,22 +2,22 @@ package api
 
 import "github.com/roboconf/workbench/runtime/api/feed"
 
-// EventQuery selects what the stream of events has.
+// EventQuery selects the content of the event stream.
 //
-// With the state it begins with the history, if that is requested, and with the whole state. Both end at one revision,
-// and events continue there. A later state follows the events up to its revision. A reader that is too slow for events
-// loses some, but no change of the state.
+// If the state is requested, the stream starts with the history, if that is requested too, and with the whole state.
+// Both end at the same revision, and the events continue from there. Each later state is sent after the events up to
+// its revision. A reader that is too slow loses some events, but no change of the state.
 type EventQuery struct {
-	Since uint64 `json:"since,omitempty"` // revision of the last event that is known; 0 for those from now on
-	Each  bool   `json:"each,omitempty"`  // do not merge changes of an instance that follow at once
+	Since uint64 `json:"since,omitempty"` // the revision of the last known event; 0 for new events only
+	Each  bool   `json:"each,omitempty"`  // do not merge changes of an instance that occur in quick succession
 
-	State    bool `json:"state,omitempty"`    // instead of since: the whole state first, then also its changes
-	History  int  `json:"history,omitempty"`  // with the state: this number of the newest records
-	Output   bool `json:"output,omitempty"`   // with the state: the lines of recipes, from the oldest one on
-	Machines bool `json:"machines,omitempty"` // with the state: facts about machines, and the lines of their agents
+	State    bool `json:"state,omitempty"`    // instead of since: send the whole state, and then its changes
+	History  int  `json:"history,omitempty"`  // with the state: the number of newest records to send
+	Output   bool `json:"output,omitempty"`   // with the state: the output of recipes, from the oldest line
+	Machines bool `json:"machines,omitempty"` // with the state: facts about machines, and their agents' logs
 }
 
-// Check returns ErrBadRequest if the parameters do not go together.
+// Check returns ErrBadRequest if the parameters cannot be combined.
 func (q EventQuery) Check() error {
 	switch {
 	case q.State && q.Since != 0:
@@ -31,18 +31,18 @@ func (q EventQuery) Check() error {
 	return nil
 }
 
-// Update is a value of the stream of events. One of the kinds below has the revision of the last event before it; a
-// state has that of the last event that it includes.
+// Update is a value in the event stream. An update that is not an event of the manager has the revision of the last
+// event before it. A state has the revision of the last event that it includes.
 type Update struct {
 	feed.Event
 	State    *StateChange            `json:"state,omitempty"`
 	History  []Record                `json:"history,omitempty"` // the oldest first
 	Line     *LogLine                `json:"line,omitempty"`
 	Agent    []AgentLine             `json:"agent,omitempty"`
-	Machines map[string]MachineFacts `json:"machines,omitempty"` // all that are known, by path
+	Machines map[string]MachineFacts `json:"machines,omitempty"` // the facts of all known machines, by path
 }
 
-// The kinds of updates that are not events of the manager. Each has its field.
+// These kinds of updates are not events of the manager. Each kind has its own field in Update.
 const (
 	StateUpdate    feed.What = "STATE"
 	HistoryUpdate  feed.What = "HISTORY" // with a text if the history cannot be read
@@ -51,7 +51,7 @@ const (
 	MachinesUpdate feed.What = "MACHINES"
 )
 
-// After returns the view after an update.
+// After returns the view that results from applying an update to v.
 func (v View) After(u Update) View {
 	if u.State != nil {
 		v = v.With(*u.State)

@@ -15,17 +15,19 @@ type FileList struct {
 // File is a file or a folder.
 type File struct {
 	Path       string `json:"path"`                 // the path in the application, with slashes
-	SHA256     string `json:"sha256,omitempty"`     // the digest of its content, in hexadecimal; missing for a folder
-	Executable bool   `json:"executable,omitempty"` // it is a program
+	SHA256     string `json:"sha256,omitempty"`     // the content's digest, in hexadecimal; missing for a folder
+	Executable bool   `json:"executable,omitempty"` // the file is executable
 }
 
-// Upload says what the host has of a FileList.
+// Upload says whether the host has all contents of a FileList.
 type Upload struct {
-	Digest  string   `json:"digest,omitempty"`  // names the files in a plan for an hour, if nothing is missing
+	// Digest is set if nothing is missing. For an hour, it identifies the files in the request for a plan.
+	Digest  string   `json:"digest,omitempty"`
 	Missing []string `json:"missing,omitempty"` // the digests of the contents that must be sent first
 }
 
-// Contents has a tar archive as its body. Each file of it is stored under the digest of its content.
+// Contents is a request whose body is a tar archive. Each file in the archive is stored under the digest of its
+// content.
 type Contents struct{ Body }
 
 // ListFiles returns the files and folders of a file system, sorted.
@@ -47,6 +49,7 @@ func ListFiles(fsys fs.FS) (list FileList, err error) {
 	return list, err
 }
 
+// describeFile returns the SHA-256 digest of a file, and whether its owner may execute it.
 func describeFile(fsys fs.FS, name string) (digest string, executable bool, err error) {
 	f, err := fsys.Open(name)
 	if err != nil {

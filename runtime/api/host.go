@@ -6,37 +6,38 @@ import (
 	"github.com/roboconf/workbench/internal/trust"
 )
 
-// Orphan is a resource in the environment of a deployment that is labelled for its application, but that nobody needs
+// Orphan is a resource in a deployment's environment that is labelled for the application, but that is no longer needed
 // or that the manager does not know.
 type Orphan struct {
 	Kind    string    `json:"kind"` // machine, volume or address
-	Path    string    `json:"path"` // the path of the machine that it belonged to
-	ID      string    `json:"id"`   // its id at the provider
+	Path    string    `json:"path"` // the path of the machine that the resource belonged to
+	ID      string    `json:"id"`   // the resource's id at the provider
 	Created time.Time `json:"created,omitzero"`
-	Kept    bool      `json:"kept,omitempty"` // it holds data for the next machine at its path
-	// Certain is false if another deployment made it and may still need it, such as one whose manager was replaced.
+	Kept    bool      `json:"kept,omitempty"` // the resource holds data for the next machine at that path
+	// Certain is false if another deployment created the resource and may still need it, for example a deployment whose
+	// manager was replaced.
 	Certain    bool      `json:"certain"`
-	Deployment string    `json:"deployment"`        // the deployment that made it
-	Manager    string    `json:"manager,omitempty"` // the host of its manager
+	Deployment string    `json:"deployment"`        // the deployment that created the resource
+	Manager    string    `json:"manager,omitempty"` // the host of that deployment's manager
 	Expires    time.Time `json:"expires,omitzero"`
 }
 
-// Expired reports whether the time is over for which it was needed.
+// Expired reports whether the orphan has an expiry time that has passed.
 func (o Orphan) Expired(now time.Time) bool { return !o.Expires.IsZero() && !now.Before(o.Expires) }
 
-// CleanRequest says which orphans are removed. Those that are none any more stay.
+// CleanRequest says which orphans to remove. Resources that are no longer orphans are kept.
 type CleanRequest struct {
 	Orphans []Orphan `json:"orphans"`        // the orphans that the user has seen
-	Kept    bool     `json:"kept,omitempty"` // also remove those with data for the next machine
-	Lost    string   `json:"lost,omitempty"` // also remove those of this deployment, whose manager is gone
+	Kept    bool     `json:"kept,omitempty"` // also remove orphans with data for the next machine
+	Lost    string   `json:"lost,omitempty"` // also remove the orphans of this deployment, whose manager is gone
 }
 
-// Allows reports whether an orphan is of a sort that the request may remove.
+// Allows reports whether the options of the request permit the removal of an orphan.
 func (q CleanRequest) Allows(o Orphan) bool {
 	return (q.Kept || !o.Kept) && (o.Certain || o.Deployment == q.Lost)
 }
 
-// NamesRequest names secrets.
+// NamesRequest lists the names of secrets or tokens.
 type NamesRequest struct {
 	Names []string `json:"names"`
 }
@@ -49,18 +50,18 @@ type SecretRequest struct {
 
 // GeneratedSecret is the value of a variable that is declared with random[secret].
 type GeneratedSecret struct {
-	Path  string `json:"path"` // of the instance
-	Name  string `json:"name"` // of the variable, without a prefix
+	Path  string `json:"path"` // the path of the instance
+	Name  string `json:"name"` // the name of the variable, without a prefix
 	Value string `json:"value"`
 }
 
-// Permission lists what the targets of an environment may use of the host of its manager.
+// Permission lists what the targets of an environment may use on the manager's host.
 type Permission struct {
 	Folder string      `json:"folder"` // the folder for which the uses are allowed
 	Uses   []trust.Use `json:"uses,omitempty"`
 }
 
-// AllowRequest allows lines of an application to use the host of its manager.
+// AllowRequest allows certain lines of an application's files to use the manager's host.
 type AllowRequest struct {
 	Uses []trust.Use `json:"uses"` // as in the hostUses of a plan
 }
@@ -71,8 +72,8 @@ type TerminalSize struct {
 	Height int `json:"height,omitempty"`
 }
 
-// ShellRequest runs a program on a machine; with a size, in a terminal. The body has one ShellInput per line, and ends
-// with the input.
+// ShellRequest runs a program on a machine. If it has a size, the program runs in a terminal. The body has one
+// ShellInput per line, and the end of the body ends the program's input.
 type ShellRequest struct {
 	Body
 	TerminalSize
@@ -80,13 +81,13 @@ type ShellRequest struct {
 	Command []string `json:"command,omitempty"` // the program and its arguments; the shell of the machine if missing
 }
 
-// ShellInput is a part of the body of a ShellRequest: one of its fields.
+// ShellInput is a part of the body of a ShellRequest. Only one of its fields is set.
 type ShellInput struct {
 	Stdin []byte        `json:"stdin,omitempty"`
 	Size  *TerminalSize `json:"size,omitempty"`
 }
 
-// ShellOutput is a part of the response to a ShellRequest: one of its fields.
+// ShellOutput is a part of the response to a ShellRequest. Only one of its fields is set.
 type ShellOutput struct {
 	Stdout []byte `json:"stdout,omitempty"`
 	Stderr []byte `json:"stderr,omitempty"`

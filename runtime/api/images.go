@@ -1,24 +1,25 @@
 package api
 
-// ImageOffer describes an image that a client can send to one server.
+// ImageOffer describes an image that a client can send to a single-server environment.
 type ImageOffer struct {
 	Image  string   `json:"image"`            // the id that a build has locked, or the tag of a machine's image
-	Layers []string `json:"layers,omitempty"` // the digests of their contents, the lowest first
+	Layers []string `json:"layers,omitempty"` // the digests of the layers' contents, bottom layer first
 }
 
-// ImageNeed says what the server lacks of an image.
+// ImageNeed says which parts of an image the server lacks.
 type ImageNeed struct {
 	Missing   bool   `json:"missing"`             // the image must be sent
-	Shared    int    `json:"shared,omitempty"`    // how many of its first layers can be left out
-	Processor string `json:"processor,omitempty"` // that of the server, such as amd64
+	Shared    int    `json:"shared,omitempty"`    // the number of bottom layers that can be omitted
+	Processor string `json:"processor,omitempty"` // the server's CPU architecture, such as amd64
 }
 
-// ImageContent has an image as its body: a tar archive in zstd, with an OCI manifest and then its blobs.
+// ImageContent is a request whose body is an image: a zstd-compressed tar archive with an OCI manifest, followed by its
+// blobs.
 type ImageContent struct {
 	Body
 	Image  string `json:"image"`            // as in the offer
-	Shared int    `json:"shared,omitempty"` // how many of its first layers are left out
+	Shared int    `json:"shared,omitempty"` // the number of bottom layers that are omitted
 }
 
-// ArgFull is an argument of the refusal of an image that does not fit on the disk.
+// ArgFull is an argument of the error that refuses an image because it does not fit on the disk.
 const ArgFull = "full"

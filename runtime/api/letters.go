@@ -6,7 +6,7 @@ import "time"
 type LetterRequest struct {
 	Do    string   `json:"do"`              // list, show, replay or purge
 	Names []string `json:"names,omitempty"` // the letters to show, replay or purge
-	Most  int      `json:"most,omitempty"`  // the longest list that is wanted
+	Most  int      `json:"most,omitempty"`  // the maximum number of letters to list
 }
 
 // Letters is the response to a LetterRequest.
@@ -15,12 +15,12 @@ type Letters struct {
 	Count int      `json:"count"`   // how many were replayed or purged
 }
 
-// Letter is a message that could not be processed.
+// Letter is a dead letter: a message that could not be processed.
 type Letter struct {
-	Ref                  string // identifies it
-	ID, Type             string // as its sender set them
+	Ref                  string // identifies the letter
+	ID, Type             string // as the sender set them
 	Reason, Detail       string
-	Exchange, Key, Queue string // where it was published, and the queue that it was removed from
+	Exchange, Key, Queue string // where the message was published, and the queue that it was removed from
 	At                   time.Time
 	Size                 int
 	Body                 []byte // only for show

@@ -28,14 +28,14 @@ func ConsoleViews() []ConsoleView {
 	}
 }
 
-// ConsolePage is what the console shows. Path and View may be empty.
+// ConsolePage identifies what the console shows. Path and View may be empty.
 type ConsolePage struct {
 	Application, Path string
 	View              ConsoleView
 }
 
-// URL returns the address that logs in with a link and shows the page. All of that is in the fragment, which browsers
-// send to no server.
+// URL returns the address that logs in with a link and shows the page. The secret and the page are in the URL's
+// fragment, which browsers never send to a server.
 func (p ConsolePage) URL(link Credential) string {
 	query := url.Values{"app": {p.Application}}
 	if p.Path != "" {

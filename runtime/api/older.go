@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// UnmarshalJSON also reads the bare sentences that earlier managers send.
+// UnmarshalJSON decodes a report either from an object or from the plain string that older managers send.
 func (r *Report) UnmarshalJSON(data []byte) error {
 	var line string
 	if json.Unmarshal(data, &line) != nil {

@@ -1,13 +1,13 @@
 package api
 
-// Health is the answer of a manager that works.
+// Health is the response of a healthy manager.
 type Health struct {
-	Healthy bool `json:"healthy"` // always true, because the answer is the error unhealthy otherwise
+	Healthy bool `json:"healthy"` // always true, because an unhealthy manager responds with the error unhealthy
 }
 
-// RestoreRequest has a backup as its body, without encryption.
+// RestoreRequest is a request whose body is an unencrypted backup.
 type RestoreRequest struct {
 	Body
-	// WithoutMachines takes no machine over, so that nothing is deployed afterwards.
+	// WithoutMachines restores the manager without taking over any machine, so that nothing is deployed afterwards.
 	WithoutMachines bool `json:"withoutMachines,omitempty"`
 }

@@ -1,14 +1,15 @@
 package api
 
-// Picture is an application as the terminal draws it, without states. It changes only with the model.
+// Picture is the diagram of an application as the terminal draws it, without states. It only changes with the model.
 type Picture struct {
-	// Layouts are the same instances, folded and not, for windows of different shapes. There is none without instances.
+	// Layouts show the same instances, folded and unfolded, for windows of different shapes. The list is empty if there
+	// are no instances.
 	Layouts []Layout `json:"layouts"`
 	// Services are layouts with one box for each service. Older managers and very large applications have none.
 	Services []Layout `json:"services,omitempty"`
 }
 
-// Layout has boxes and wires on a grid of cells. A cell holds one character, and is twice as high as wide.
+// Layout places boxes and wires on a grid of cells. A cell holds one character, and is twice as high as it is wide.
 type Layout struct {
 	Folded bool           `json:"folded,omitempty"` // only machines and root instances have a box
 	Width  int            `json:"width"`
@@ -24,7 +25,7 @@ type PictureLabel struct {
 	Text string `json:"text"`
 }
 
-// Cell is a place in a layout, from 0 at the top left.
+// Cell is a position in a layout. The top left cell is 0, 0.
 type Cell struct {
 	X int `json:"x"`
 	Y int `json:"y"`
@@ -39,11 +40,12 @@ type Box struct {
 	Height  int  `json:"height"`
 	NameAt  Cell `json:"nameAt"`
 	StateAt Cell `json:"stateAt"`
-	// Hidden are the paths of the instances inside that have no box. The line below the name is free for them.
+	// Hidden are the paths of the instances inside the box that have no box of their own. The line below the name is
+	// reserved for them.
 	Hidden []string `json:"hidden,omitempty"`
-	// Copies has the paths of the instances of each copy of a service. Path is then the first of them.
+	// Copies has the instance paths of each replica of a service. Path is then the first of these paths.
 	Copies [][]string `json:"copies,omitempty"`
-	// States is the number of cells for the states of the copies.
+	// States is the number of cells that are reserved for the states of the replicas.
 	States int `json:"states,omitempty"`
 }
 
@@ -59,7 +61,7 @@ type Wire struct {
 type Segment struct {
 	From     Cell `json:"from"`
 	To       Cell `json:"to"`
-	Optional bool `json:"optional,omitempty"` // it serves only optional imports
+	Optional bool `json:"optional,omitempty"` // the segment only carries optional imports
 }
 
 // WireEnd is where a wire meets the border of a box.

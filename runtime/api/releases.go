@@ -10,43 +10,44 @@ import (
 // Release is a set of files that was applied to a deployment. Releases are numbered from 1.
 type Release struct {
 	Number  int       `json:"number"`
-	Applied time.Time `json:"applied"`           // when its files were applied first
-	By      string    `json:"by,omitempty"`      // the user who applied it
-	Plan    string    `json:"plan,omitempty"`    // the digest of the plan that applied it last
+	Applied time.Time `json:"applied"`           // when the release's files were first applied
+	By      string    `json:"by,omitempty"`      // the user who applied the release
+	Plan    string    `json:"plan,omitempty"`    // the digest of the plan that last applied the release
 	Version string    `json:"version,omitempty"` // the version in the descriptor of the application
-	Origin  Origin    `json:"origin,omitzero"`   // its commit, if its client has sent that
-	// Changes are the first files that differ from the release before it, and Changed is the number of all.
+	Origin  Origin    `json:"origin,omitzero"`   // the commit of the release, if the client sent it
+	// Changes are the first few files that differ from the previous release, and Changed is the number of all such
+	// files.
 	Changes []string  `json:"changes,omitempty"`
 	Changed int       `json:"changed,omitempty"`
-	Returns int       `json:"returns,omitempty"` // the release whose files it returns to
+	Returns int       `json:"returns,omitempty"` // for a rollback, the release whose files are restored
 	Result  Result    `json:"result"`            // pending, good, applied, failed, aborted or replaced
-	Reason  i18n.Text `json:"reason,omitempty"`  // why it failed, or why a gate aborted it
-	Current bool      `json:"current,omitempty"` // it is the last one, which the deployment should run
+	Reason  i18n.Text `json:"reason,omitempty"`  // why the release failed, or why a gate aborted it
+	Current bool      `json:"current,omitempty"` // this is the latest release, which the deployment should run
 	// Warnings say what a rollback could not undo, such as a migration.
 	Warnings []i18n.Text `json:"warnings,omitempty"`
-	// Rollout is its rollout, while that is open.
+	// Rollout is the rollout of the release, as long as it is open.
 	Rollout *status.RolloutStatus `json:"rollout,omitempty"`
 }
 
-// Rollback is an automatic return from a failed release.
+// Rollback describes an automatic rollback from a failed release.
 type Rollback struct {
 	From     int         `json:"from"`               // the release that failed
-	To       int         `json:"to"`                 // the release whose files it returns to
+	To       int         `json:"to"`                 // the release whose files are restored
 	Cause    i18n.Text   `json:"cause"`              // why the release failed
-	Warnings []i18n.Text `json:"warnings,omitempty"` // what it could not undo, such as a migration
+	Warnings []i18n.Text `json:"warnings,omitempty"` // what the rollback could not undo, such as a migration
 }
 
-// Result is what became of a release.
+// Result is the outcome of a release.
 type Result string
 
-// The results of releases. That of the current one can still change.
+// These are the results of releases. The result of the current release can still change.
 const (
-	ReleasePending  Result = "pending"  // it is being rolled out, or its instances are starting
-	ReleaseGood     Result = "good"     // every instance ran it
+	ReleasePending  Result = "pending"  // the release is being rolled out, or its instances are starting
+	ReleaseGood     Result = "good"     // every instance ran the release
 	ReleaseApplied  Result = "applied"  // everything was started, but some instances ran older files
 	ReleaseFailed   Result = "failed"   // its rollout failed, not everything started, or a service kept crashing
 	ReleaseAborted  Result = "aborted"  // a user or a gate aborted its rollout
-	ReleaseReplaced Result = "replaced" // the next release came while it was pending
+	ReleaseReplaced Result = "replaced" // the next release came while this one was pending
 )
 
 // ReleaseName identifies a release for users.
@@ -71,6 +72,6 @@ func (r Release) Name() ReleaseName { return ReleaseName{r.Number, r.Version} }
 
 // RolloutQuery selects the release whose rollout a client follows.
 type RolloutQuery struct {
-	Release int  `json:"release,omitempty"` // its number; 0 for the current one
+	Release int  `json:"release,omitempty"` // the number of the release; 0 for the current release
 	Started bool `json:"started,omitempty"` // after the rollout, wait until everything is started
 }

@@ -25,12 +25,12 @@ type ResultQuery struct {
 // Application is one application of a deployment.
 type Application struct {
 	Name   string `json:"name"`
-	Source string `json:"source"` // its folder on the host of the manager
+	Source string `json:"source"` // the application's folder on the manager's host
 }
 
-// JoinRequest names an application that joins a deployment: one of its fields.
+// JoinRequest names an application to add to a deployment. Exactly one of its fields must be set.
 type JoinRequest struct {
-	Source string `json:"source,omitempty"` // the absolute path of its folder on the host; it needs the role admin
+	Source string `json:"source,omitempty"` // the absolute path of its folder on the host; requires the admin role
 	Files  string `json:"files,omitempty"`  // the digest of its files, see /v1/files
 }
 
@@ -44,7 +44,7 @@ type FaultRequest struct {
 	Fault string `json:"fault"` // a line of docs/reference/operations.md
 }
 
-// OperationRequest names an operation: one of its fields.
+// OperationRequest describes an operation. Exactly one of its fields must be set.
 type OperationRequest struct {
 	Operation string     `json:"operation,omitempty"` // a line of docs/reference/operations.md
 	Add       *Addition  `json:"add,omitempty"`
@@ -53,7 +53,7 @@ type OperationRequest struct {
 
 // Addition adds an instance with its values and its children.
 type Addition struct {
-	Parent   string          `json:"parent,omitempty"` // its path; "" for a root instance
+	Parent   string          `json:"parent,omitempty"` // the path of the parent; "" for a root instance
 	Instance *model.Instance `json:"instance"`
 }
 
@@ -61,10 +61,10 @@ type Addition struct {
 type Execution struct {
 	Command string            `json:"command"`
 	By      string            `json:"by,omitempty"`    // the user, for the history
-	Given   map[string]string `json:"given,omitempty"` // the values of its variables
+	Given   map[string]string `json:"given,omitempty"` // the values of the command's variables
 }
 
-// RequestFor describes an operation, as text if that says all of it.
+// RequestFor returns the request for an operation. It uses the text form if that can express the whole operation.
 func RequestFor(op operation.Op) (OperationRequest, error) {
 	if bind, ok := op.(operation.Bind); ok && len(bind.Apps) == 0 {
 		op = operation.Bind{Prefix: bind.Prefix}
@@ -102,28 +102,33 @@ func (q OperationRequest) Op() (operation.Op, error) {
 	return operation.Add{Parent: q.Add.Parent, Instance: q.Add.Instance}, nil
 }
 
+// hasNilInstance reports whether an instance or any of its descendants is nil.
 func hasNull(i *model.Instance) bool { return i == nil || slices.ContainsFunc(i.Children, hasNull) }
 
-// Choices are made by the first deployment of an application. A later request with others is refused.
+// Choices are the options that the first deployment of an application fixes. A later request with different choices is
+// refused.
 type Choices struct {
-	Domain   string      `json:"domain,omitempty"`   // the deployment that it joins or begins; "" for its own one
+	// Domain is the deployment that the application joins or creates. If it is "", the application gets its own
+	// deployment.
+	Domain   string      `json:"domain,omitempty"`
 	Machines MachineKind `json:"machines,omitempty"` // the kind of machines, such as containers; not for an environment
 	Recipes  string      `json:"recipes,omitempty"`  // how recipes are executed: run or pretend
 }
 
-// ManagerRequest describes the manager that a client needs. One that is an older program, or has other targets than the
-// files of its environment, is replaced. In an environment, that needs the digest of its plan.
+// ManagerRequest describes the manager that a client needs. A running manager is replaced if it is an older version, or
+// if its targets differ from the environment's files. In an environment, replacing it requires the digest of the plan.
 type ManagerRequest struct {
 	Choices
 	Approval
-	Restart   bool          `json:"restart,omitempty"`   // the approved plan was made with restart
-	AtOnce    bool          `json:"atOnce,omitempty"`    // the approved plan was made with atOnce
-	FreePorts bool          `json:"freePorts,omitempty"` // the approved plan was made with freePorts
-	Back      bool          `json:"back,omitempty"`      // the approved plan returns to the last good version; it needs known
-	Release   int           `json:"release,omitempty"`   // with back: it returns to this release instead
-	Keep      bool          `json:"keep,omitempty"`      // a deployment keeps its manager and its targets
-	Known     bool          `json:"known,omitempty"`     // it is deployed; its files are not read
-	Attached  bool          `json:"attached,omitempty"`  // a new manager runs in the gateway, and ends with it
+	Restart   bool `json:"restart,omitempty"`   // the approved plan was made with restart
+	AtOnce    bool `json:"atOnce,omitempty"`    // the approved plan was made with atOnce
+	FreePorts bool `json:"freePorts,omitempty"` // the approved plan was made with freePorts
+	// Back is set if the approved plan rolls back to the last good version. It requires Known.
+	Back      bool          `json:"back,omitempty"`
+	Release   int           `json:"release,omitempty"`   // with back: the plan rolls back to this release instead
+	Keep      bool          `json:"keep,omitempty"`      // an existing deployment keeps its manager and its targets
+	Known     bool          `json:"known,omitempty"`     // the application is deployed; its files are not read
+	Attached  bool          `json:"attached,omitempty"`  // a new manager runs in the gateway, and stops with it
 	Broker    string        `json:"broker,omitempty"`    // the broker, as for roboconf up --broker
 	Beat      time.Duration `json:"beat,omitempty"`      // nanoseconds between two heartbeats of an agent
 	Grace     time.Duration `json:"grace,omitempty"`     // as for roboconf up --grace, in nanoseconds
@@ -131,7 +136,7 @@ type ManagerRequest struct {
 	ReportsTo string        `json:"reportsTo,omitempty"` // the folder for the reports
 }
 
-// ManagerPart is a part of the response to a ManagerRequest: one of its fields.
+// ManagerPart is a part of the response to a ManagerRequest. Only one of its fields is set.
 type ManagerPart struct {
 	Text    i18n.Text `json:"text,omitempty"`    // a text about the progress
 	Started bool      `json:"started,omitempty"` // a manager was started for this request
@@ -140,11 +145,11 @@ type ManagerPart struct {
 // RemovalRequest says how an application is removed.
 type RemovalRequest struct {
 	Lost    []string `json:"lost,omitempty"`    // hosts that are given up if they do not answer
-	Volumes bool     `json:"volumes,omitempty"` // remove the volumes of its machines too
-	Images  bool     `json:"images,omitempty"`  // remove the images that were sent to its one server too
+	Volumes bool     `json:"volumes,omitempty"` // also remove the volumes of the application's machines
+	Images  bool     `json:"images,omitempty"`  // also remove the images that were sent to a single server
 }
 
-// RemovalPart is a part of the response to a RemovalRequest: one of its fields.
+// RemovalPart is a part of the response to a RemovalRequest. Only one of its fields is set.
 type RemovalPart struct {
 	Text    i18n.Text `json:"text,omitempty"`    // a text about the progress
 	Removed *Removal  `json:"removed,omitempty"` // what was removed, in the last value
@@ -158,10 +163,10 @@ type Removal struct {
 	KeptVolumes
 }
 
-// KeptVolumes says which volumes stay after a removal.
+// KeptVolumes says which volumes remain after a removal.
 type KeptVolumes struct {
 	Volumes        int       `json:"volumes,omitempty"`        // how many volumes are kept
-	CloudVolumes   []Volume  `json:"cloudVolumes,omitempty"`   // those of them that a cloud charges for
-	HostVolumes    []Volume  `json:"hostVolumes,omitempty"`    // those of them that are folders of SSH hosts
-	VolumesUnknown i18n.Text `json:"volumesUnknown,omitempty"` // why it is not known which volumes a cloud keeps
+	CloudVolumes   []Volume  `json:"cloudVolumes,omitempty"`   // the kept volumes that a cloud charges for
+	HostVolumes    []Volume  `json:"hostVolumes,omitempty"`    // the kept volumes that are folders on SSH hosts
+	VolumesUnknown i18n.Text `json:"volumesUnknown,omitempty"` // why the kept cloud volumes are unknown
 }

@@ -1,7 +1,8 @@
 // Package api defines the requests about a deployment.
 //
-// They are HTTP. A response has one JSON value per line; that of a request that fails ends with an Error. Package
-// server answers them, package client sends them, and docs/reference/api.md is generated from this package.
+// The requests use HTTP. A response has one JSON value per line, and the response to a failed request ends with an
+// Error. Package server answers the requests, package client sends them, and docs/reference/api.md is generated from
+// this package.
 package api
 
 import (
@@ -12,20 +13,21 @@ import (
 	"strings"
 )
 
-// Version is the version of the API. It is raised when clients need something that earlier managers lack. Managers
-// without one have version 1.
+// Version is the version of the API. It is raised when clients need something that older managers lack. A manager that
+// reports no version has version 1.
 const Version = 11
 
 // Traits say who answers a request, and how.
 type Traits uint8
 
-// The traits. A request with neither of the first two is answered by managers and by gateways.
+// These are the traits. A request that is neither ManagerOnly nor GatewayOnly is answered by both managers and
+// gateways.
 const (
 	ManagerOnly Traits = 1 << iota
-	GatewayOnly        // it needs no manager, or begins or ends one
-	Stream             // its response has any number of values
-	AlsoTCP            // with GatewayOnly: a manager answers it on TCP, where clients have no gateway
-	AnyHost            // without a deployment it only needs files and targets, so any host can answer it
+	GatewayOnly        // the request needs no manager, or starts or stops one
+	Stream             // the response has any number of values
+	AlsoTCP            // with GatewayOnly: a manager answers on TCP, where clients have no gateway
+	AnyHost            // without a deployment, only files and targets are needed, so any host can answer
 )
 
 // Endpoint describes a request.
@@ -47,20 +49,20 @@ type Route[Q, V any] struct{ Endpoint }
 // None stands for no parameters, or for a response without values.
 type None struct{}
 
-// Bytes is a part of a response that is a document, not JSON values. An error before the first part is sent as usual.
-// A later one breaks the response off.
+// Bytes is a part of a response that is a document rather than JSON values. An error before the first part is sent as
+// usual. A later error aborts the response.
 type Bytes []byte
 
-// Body is embedded by the parameters of a request that has a stream of bytes as its body. The other parameters are then
-// in the query.
+// Body is embedded in the parameters of a request whose body is a stream of bytes. The other parameters are then sent
+// in the URL query.
 type Body struct {
 	Content io.Reader `json:"-"`
 }
 
-// Stream returns the place of the body, for clients and servers.
+// Stream returns a pointer to the body's reader, so that clients can get it and servers can set it.
 func (b *Body) Stream() *io.Reader { return &b.Content }
 
-// Streamer is a pointer to parameters with a Body.
+// Streamer is implemented by pointers to parameters that embed Body.
 type Streamer interface{ Stream() *io.Reader }
 
 // The routes.
@@ -228,12 +230,12 @@ var table []Endpoint
 // Routes returns all routes.
 func Routes() []Endpoint { return slices.Clone(table) }
 
-// route adds a route to the table.
+// route registers a route in routeTable and returns it. request is the method and the path.
 func route[Q, V any](request string, role Role, traits Traits, summary string) Route[Q, V] {
 	method, path, _ := strings.Cut(request, " ")
 	e := Endpoint{method, path, role, traits, summary, reflect.TypeFor[Q](), reflect.TypeFor[V](), ""}
 	if e.Response == reflect.TypeFor[Report]() {
-		e.Response = reflect.TypeFor[string]() // as scripts get it
+		e.Response = reflect.TypeFor[string]() // scripts receive a report as a string
 	}
 
 	table = append(table, e)
@@ -248,13 +250,14 @@ func withMedia[Q any](media string, r Route[Q, Bytes]) Route[Q, Bytes] {
 	return r
 }
 
-// Paths begin with Prefix. For another application than the first one, ApplicationPrefix and its name replace that.
+// The path of a route starts with Prefix. To address an application other than the first one, a client replaces Prefix
+// with ApplicationPrefix and the application's name.
 const (
 	Prefix            = "/v1/"
 	ApplicationPrefix = "/v1/applications/"
 )
 
-// SplitPath returns the application that a URL names, "" for none, and the path of its route.
+// SplitPath splits a URL into the name of the application, which is "" if it names none, and the path of the route.
 func SplitPath(u *url.URL) (application, path string) {
 	rest, named := strings.CutPrefix(u.EscapedPath(), ApplicationPrefix)
 	escaped, path, _ := strings.Cut(rest, "/")

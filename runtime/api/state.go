@@ -10,17 +10,17 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// View is the state of a deployment as the manager has it. Callers must not change what it refers to.
+// View is the state of a deployment as the manager knows it. Callers must not change the data that it refers to.
 type View struct {
 	App      App
 	Faults   []Fault
-	Revision uint64 // of the last event that it includes; 0 for a stored state
+	Revision uint64 // the revision of the last event that the view includes; 0 for a stored state
 }
 
-// StateChange is what changed in a View. Fields that did not change are missing.
+// StateChange describes what has changed in a View. Fields that did not change are missing.
 type StateChange struct {
 	Model *Model `json:"model,omitempty"`
-	// Statuses are those of all instances if All is true, otherwise those that changed.
+	// Statuses are the statuses of all instances if All is true, and otherwise only the changed statuses.
 	Statuses   []status.Status       `json:"statuses,omitempty"`
 	All        bool                  `json:"all,omitempty"`
 	Automation *status.Automation    `json:"automation,omitempty"` // the commands and rules
@@ -49,13 +49,13 @@ type Graph struct {
 	Policies   map[string]model.Policy `json:"policies,omitempty"` // by component
 }
 
-// Since returns the difference to an earlier view.
+// Since returns the changes from the earlier view last to v.
 func (v View) Since(last View) StateChange {
 	shared := sameList(v.App.Statuses, last.App.Statuses)
 	return v.SinceExcept(last, func(int) bool { return shared })
 }
 
-// SinceExcept is Since for a caller that knows of statuses, by their index, that they have not changed.
+// SinceExcept is like Since, but does not compare the statuses for whose index unchanged returns true.
 func (v View) SinceExcept(last View, unchanged func(int) bool) (c StateChange) {
 	a := v.App
 	b := last.App
@@ -108,13 +108,13 @@ func (v View) SinceExcept(last View, unchanged func(int) bool) (c StateChange) {
 		c.Barrier = &a.Barrier
 	}
 	if !slices.Equal(v.Faults, last.Faults) {
-		c.Faults = new(append([]Fault{}, v.Faults...)) // none is an empty list, not null
+		c.Faults = new(append([]Fault{}, v.Faults...)) // no faults are sent as an empty list, not as null
 	}
 
 	return c
 }
 
-// With returns the view after a change.
+// With returns the view that results from applying a change to v.
 func (v View) With(c StateChange) View {
 	a := &v.App
 	if m := c.Model; m != nil {
@@ -165,5 +165,6 @@ func (v View) With(c StateChange) View {
 	return v
 }
 
-// sameList reports whether two snapshots share a list, as those of the manager do until it changes.
+// isSameSlice reports whether two slices share their memory and length. The manager's snapshots share a slice until its
+// content changes.
 func sameList[T any](a, b []T) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }

@@ -11,6 +11,6 @@ type Suspended struct {
 // SuspendedJob is a schedule that does not run.
 type SuspendedJob struct {
 	Name string `json:"name"`
-	// Resumes means that a restore has suspended it, and that it resumes when the application runs again.
+	// Resumes means that a restore has suspended the schedule, and that it resumes when the application runs again.
 	Resumes bool `json:"resumes,omitempty"`
 }

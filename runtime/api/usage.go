@@ -3,26 +3,28 @@ package api
 // Usage has the figures of instances and machines, by path.
 type Usage map[string]Figures
 
-// Figures are what agents have just measured of an instance. What is not known is missing.
+// Figures are the values that agents have just measured for an instance. Unknown values are missing.
 type Figures struct {
-	Load     *Load    `json:"load,omitempty"`
-	Traffic  *Traffic `json:"traffic,omitempty"`
-	Restarts int      `json:"restarts,omitempty"` // how often its process ended by itself since it was started
+	Load    *Load    `json:"load,omitempty"`
+	Traffic *Traffic `json:"traffic,omitempty"`
+	// how often the process has exited unexpectedly since the instance was started
+	Restarts int `json:"restarts,omitempty"`
 }
 
-// Load is what a machine or the processes of a service use.
+// Load is the CPU and memory that a machine or the processes of a service use.
 type Load struct {
-	MilliCPU int64 `json:"milliCpu"` // 1000 is one processor
+	MilliCPU int64 `json:"milliCpu"` // the CPU usage; 1000 is one core
 	Memory   int64 `json:"memory"`   // in bytes
 }
 
-// Traffic is what balancers have passed to an instance. It begins at 0 when the instance or a balancer starts.
+// Traffic counts the requests that load balancers have passed to an instance. It starts at 0 when the instance or a
+// balancer starts.
 type Traffic struct {
 	Requests int64 `json:"requests"`
-	Errors   int64 `json:"errors"` // the requests that got a status from 500 on, or no answer
+	Errors   int64 `json:"errors"` // the requests that got a status of 500 or higher, or no response
 }
 
-// Sum adds the known figures of some instances.
+// Sum returns the total of the known figures of the instances at the given paths.
 func (u Usage) Sum(paths ...string) (sum Figures) {
 	for _, path := range paths {
 		sum = sum.Plus(u[path])

@@ -8,17 +8,17 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Progress says what a machine of an environment is doing while it is not ready, or runs recipes.
+// Progress says what a machine of an environment is doing while it is not ready or is running recipes.
 type Progress struct {
 	Activity i18n.Text `json:"activity"`          // for users, such as "waiting for SSH"
-	Since    time.Time `json:"since"`             // when that began
-	Problem  i18n.Text `json:"problem,omitempty"` // what keeps its agent away
-	Console  []string  `json:"console,omitempty"` // the last lines of its console, once it is silent for two minutes
+	Since    time.Time `json:"since"`             // when the activity started
+	Problem  i18n.Text `json:"problem,omitempty"` // what prevents the machine's agent from connecting
+	Console  []string  `json:"console,omitempty"` // the last console lines, after two minutes of silence
 }
 
 // WaitingMachine is a machine with its progress.
 type WaitingMachine struct {
-	Path string `json:"path"` // the path of its instance
+	Path string `json:"path"` // the path of the machine
 	Progress
 }
 
@@ -28,7 +28,7 @@ type Waiting struct {
 	Billed   []string         `json:"billed,omitempty"` // the paths of all machines that cost money
 }
 
-// Add adds what is known of a machine. progress may be nil.
+// Add records the progress of a machine, unless progress is nil, and whether the machine is billed.
 func (w *Waiting) Add(path string, progress *Progress, billed bool) {
 	if progress != nil {
 		w.Machines = append(w.Machines, WaitingMachine{path, *progress})
@@ -54,7 +54,7 @@ func Elapsed(d time.Duration) string {
 	return max(d, 0).Truncate(time.Second).String()
 }
 
-// Few joins the first items of a list, and counts the others in a form that needs no translation.
+// Few joins the first four items of a list, and counts the rest in a form that needs no translation.
 func Few(items []string) string {
 	const limit = 4
 	if len(items) > limit {

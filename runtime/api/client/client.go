@@ -1,6 +1,4 @@
-// Package client sends the requests of package api.
-//
-// Commands, the terminal and gateways are equal clients. They differ in their Transport.
+// Commands, the terminal and gateways all use the same client. They only differ in their Transport.
 package client
 
 import (
@@ -15,17 +13,18 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// Client asks about one application.
+// Client sends requests about one application.
 type Client struct {
 	Transport   Transport
 	Application string     // see Request
-	Caller      api.Caller // for requests whose context has none
-	// Confirm asks the user for the name of the environment after api.ErrConfirm. The request is then sent again.
-	// Without it, that error is returned.
+	Caller      api.Caller // the defaults for what the context's caller does not set
+	// Confirm asks the user for the name of the environment when a request fails with api.ErrConfirm. The request is
+	// then sent again. If Confirm is nil, the error is returned.
 	Confirm func(ctx context.Context, question error) (string, error)
 }
 
-// Stream sends a request, and passes each value of the response to take. An error of take ends the request.
+// Stream sends a request, and passes each value of the response to take. If take returns an error, the request is
+// canceled.
 func Stream[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q, take func(V) error) error {
 	given := api.CallerOf(ctx)
 	caller := api.Caller{
@@ -63,11 +62,11 @@ func Stream[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q
 		return err
 	}
 
-	caller.Confirmed = cmp.Or(answer, " ") // an empty answer is a wrong one, not a missing one
+	caller.Confirmed = cmp.Or(answer, " ") // an empty answer counts as wrong, not as missing
 	return c.Transport(api.WithCaller(ctx, caller), request, decode)
 }
 
-// Get returns the only value of a response.
+// Get sends a request and returns the single value of its response.
 func Get[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q) (value V, err error) {
 	err = Stream(ctx, c, route, q, func(v V) error {
 		value = v
@@ -76,7 +75,7 @@ func Get[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q) (
 	return value, err
 }
 
-// List returns all values of a response.
+// List sends a request and returns all values of its response.
 func List[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q) (list []V, err error) {
 	err = Stream(ctx, c, route, q, func(v V) error {
 		list = append(list, v)
@@ -85,7 +84,7 @@ func List[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q) 
 	return list, err
 }
 
-// Copy writes a response that is a document.
+// Copy sends a request whose response is a document, and writes the document to w.
 func Copy[Q any](ctx context.Context, c *Client, route api.Route[Q, api.Bytes], q Q, w io.Writer) error {
 	return Stream(ctx, c, route, q, func(part api.Bytes) error {
 		_, err := w.Write(part)
@@ -99,7 +98,8 @@ func Post[Q any](ctx context.Context, c *Client, route api.Route[Q, api.None], q
 	return err
 }
 
-// Follow is Stream for a response without an end. It outlasts a manager that is suspended for a while.
+// Follow is like Stream, for a response that never ends. It has no timeout, so it survives a manager that is suspended
+// for a while.
 func Follow[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q, take func(V) error) error {
 	return Stream(api.WithTimeout(ctx, api.Never), c, route, q, take)
 }
@@ -118,7 +118,7 @@ func (c *Client) Operate(ctx context.Context, op operation.Op) error {
 	return Post(ctx, c, api.PostOperation, q)
 }
 
-// AwaitStarted waits until every instance is started. It returns api.ErrStuck when that does not happen.
+// AwaitStarted waits until every instance is started. It returns api.ErrStuck if the deployment cannot get there.
 func (c *Client) AwaitStarted(ctx context.Context) error {
 	all, err := Get(ctx, c, api.GetStarted, api.None{})
 	if err == nil && !all {
@@ -127,7 +127,8 @@ func (c *Client) AwaitStarted(ctx context.Context) error {
 	return err
 }
 
-// Apply applies a plan, and returns the revision if q asks for it. If not everything starts, the error is api.ErrStuck.
+// Apply applies a plan, and returns the revision if q asks for it. If not all instances start, the error is
+// api.ErrStuck.
 func (c *Client) Apply(ctx context.Context, q api.ApplyRequest, progress func(i18n.Text)) (revision uint64, err error) {
 	var stuck error
 	err = Stream(ctx, c, api.PostApply, q, func(part api.ApplyPart) error {
@@ -146,7 +147,7 @@ func (c *Client) Apply(ctx context.Context, q api.ApplyRequest, progress func(i1
 	return revision, cmp.Or(err, stuck)
 }
 
-// Manage makes sure that a manager runs, and reports whether one was started for that.
+// Manage makes sure that a manager is running. started is true if a manager had to be started.
 func (c *Client) Manage(ctx context.Context, q api.ManagerRequest, progress func(i18n.Text)) (started bool, err error) {
 	err = Stream(ctx, c, api.PostManager, q, func(part api.ManagerPart) error {
 		started = part.Started

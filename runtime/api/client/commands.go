@@ -33,15 +33,15 @@ func (c *Client) PreviewCommand(ctx context.Context, name string, given map[stri
 	})
 }
 
-// CommandRun is a run of a command that has ended.
+// CommandRun describes a finished run of a command.
 type CommandRun struct {
 	ID    string   // see api.GetResult
 	Lines []string // one for each instruction, then the result
-	// Open are the paths of the instances that do not have the state yet that the command requested.
+	// Open are the paths of the instances that have not yet reached the state that the command requested.
 	Open []string
 }
 
-// RunCommand runs a command of a deployment and waits for the end of its instructions.
+// RunCommand runs a command of a deployment and waits until its instructions have been executed.
 func (c *Client) RunCommand(ctx context.Context, op operation.RunCommand) (run CommandRun, err error) {
 	st, err := c.Status(ctx)
 	if err != nil {
@@ -82,8 +82,8 @@ func (c *Client) RunCommand(ctx context.Context, op operation.RunCommand) (run C
 	return run, err
 }
 
-// PastCommands returns the history of rules and of a number of commands with their instructions, the oldest first. Page
-// 1 has the newest commands.
+// PastCommands returns one page of the history of rules and commands, oldest first. A page has up to limit commands
+// with their instructions. Page 1 has the newest commands.
 func (c *Client) PastCommands(ctx context.Context, app string, limit, page int) ([]api.Record, error) {
 	all, err := List(ctx, c, api.GetHistory, api.HistoryQuery{})
 	all = slices.DeleteFunc(all, func(r api.Record) bool {
@@ -96,8 +96,8 @@ func (c *Client) PastCommands(ctx context.Context, app string, limit, page int) 
 	return all[startOfLast(all, limit):], err
 }
 
-// startOfLast returns where the records of the last commands begin. That of a command follows those of its
-// instructions.
+// startOfLastCommands returns the index at which the records of the last count commands start. The record of a command
+// comes after the records of its instructions.
 func startOfLast(records []api.Record, commands int) int {
 	for i, r := range slices.Backward(records) {
 		if r.Kind == commandKind {
@@ -111,7 +111,7 @@ func startOfLast(records []api.Record, commands int) int {
 	return 0
 }
 
-// The kinds of records that managerd writes about rules and commands.
+// These are the kinds of records that managerd writes about rules and commands.
 const (
 	ruleKind        = "rule"
 	commandKind     = "command"

@@ -11,8 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// SendFiles gives the server the files of an application, and returns their digest for a plan. It sends only the
-// contents that the server lacks.
+// SendFiles uploads the files of an application, and returns the digest that identifies them in the request for a plan.
+// It only sends the contents that the server lacks.
 func (c *Client) SendFiles(ctx context.Context, fsys fs.FS) (digest string, err error) {
 	list, err := api.ListFiles(fsys)
 	if err != nil {
@@ -40,7 +40,7 @@ func (c *Client) SendFiles(ctx context.Context, fsys fs.FS) (digest string, err 
 	return upload.Digest, err
 }
 
-// writeContents writes an archive with one file for each digest.
+// writeContents writes a tar archive that has one file for each of the digests.
 func writeContents(w io.Writer, fsys fs.FS, list api.FileList, digests []string) error {
 	paths := map[string]string{}
 	for _, f := range list.Files {
@@ -57,6 +57,7 @@ func writeContents(w io.Writer, fsys fs.FS, list api.FileList, digests []string)
 	return archive.Close()
 }
 
+// writeContent adds the named file to the archive, under its digest.
 func writeContent(archive *tar.Writer, fsys fs.FS, name, digest string) error {
 	f, err := fsys.Open(name)
 	if err != nil {

@@ -9,9 +9,10 @@ import (
 	"github.com/roboconf/workbench/runtime/api/planline"
 )
 
-// Managers up to dc3502be send sentences without kinds. The literals of this file are their wording, and never change.
+// Managers up to dc3502be send sentences without kinds. The literals in this file are their wording, and must never
+// change.
 
-// classify adds the kinds that the response of an older manager lacks.
+// addMissingKinds fills in, in place, the kinds that the response of an older manager lacks.
 func classify(response any) {
 	switch v := response.(type) {
 	case *api.Plan:
@@ -30,6 +31,7 @@ func classify(response any) {
 	}
 }
 
+// addMissingPlanKinds derives the lines of an older manager's plan from its English texts. p may be nil.
 func classifyPlan(p *api.Plan) {
 	if p == nil || p.Lines != nil {
 		return

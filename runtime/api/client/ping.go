@@ -11,8 +11,8 @@ import (
 
 const pingEvery = 500 * time.Millisecond
 
-// Ping returns api.ErrUnresponsive if the program at a socket does not react within the timeout, see api.Caller. The
-// program executes nothing.
+// Ping returns api.ErrUnresponsive if the process at a socket does not respond within the timeout; see api.Caller. The
+// ping makes the process execute nothing.
 func Ping(ctx context.Context, socket string) error {
 	ctx, reacted := context.WithCancel(ctx)
 	defer reacted()
@@ -22,8 +22,9 @@ func Ping(ctx context.Context, socket string) error {
 	})
 }
 
-// watch calls ping repeatedly until ctx ends. It returns api.ErrUnresponsive if none returns for the time of limit. It
-// counts ticks instead of reading the clock, so that the time during which this process is suspended does not count.
+// pingUntilUnresponsive calls ping repeatedly until ctx is canceled. It returns api.ErrUnresponsive if no ping returns
+// within limit. It counts ticks instead of reading the clock, so that time during which this process is suspended does
+// not count.
 func watch(ctx context.Context, limit time.Duration, ping func(context.Context)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -58,12 +59,12 @@ func watch(ctx context.Context, limit time.Duration, ping func(context.Context))
 	return api.ErrUnresponsive
 }
 
-// ping returns when the program at a socket reacts in any way, or ctx ends. Every server of net/http answers
-// "OPTIONS *" by itself, see Server.DisableGeneralOptionsHandler, so this works with earlier versions too.
+// pingSocket returns when the process at a socket reacts in any way, or when ctx is canceled. Every net/http server
+// answers "OPTIONS *" by itself (see Server.DisableGeneralOptionsHandler), so this also works with older versions.
 func ping(ctx context.Context, socket string) {
 	conn, err := (&net.Dialer{}).DialContext(ctx, "unix", socket)
 	if err != nil {
-		return // a program that ends closes its socket before its responses
+		return // a process that exits closes its socket before it finishes its responses
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()

@@ -5,7 +5,7 @@ import (
 	"net/url"
 )
 
-// toQuery converts a JSON object with plain fields, or lists of them, to the query of a URL.
+// toQuery converts a JSON object whose fields are scalars or lists of scalars to a URL query.
 func toQuery(object []byte) string {
 	var fields map[string]json.RawMessage
 	if json.Unmarshal(object, &fields) != nil {

@@ -10,21 +10,22 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// Versions up to 8edc737 exchange lines of JSON instead of HTTP: a question {"do": ..., "with": ...}, then parts of the
-// answer, then {"end": true}. A deployment may still be managed by such a program after roboconf was updated.
+// Versions up to 8edc737 use lines of JSON instead of HTTP: a request {"do": ..., "with": ...}, then the parts of the
+// response, then {"end": true}. Such a version may still manage a deployment after roboconf was updated.
 
-// releasedNames are the questions of these versions whose parameters are the same.
+// legacyRequestNames maps routes to the requests of those versions that have the same parameters.
 var releasedNames = map[string]string{
 	"GET /v1/status": "status", "GET /v1/logs": "logs", "GET /v1/history": "history", "POST /v1/down": "down",
 }
 
+// legacyLine is one line of a response in that protocol.
 type releasedLine struct {
 	Part  json.RawMessage `json:"part,omitempty"`
 	End   bool            `json:"end,omitempty"`
 	Error string          `json:"error,omitempty"`
 }
 
-// callReleased asks a program of such a version.
+// sendLegacy sends a request to a manager that uses the protocol before HTTP.
 func callReleased(ctx context.Context, socket string, r Request, take Take) error {
 	do, known := releasedNames[r.String()]
 	if !known {

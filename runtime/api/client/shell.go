@@ -8,14 +8,14 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// Streams are those of a program on a machine.
+// Streams are the standard streams of a program that runs on a machine.
 type Streams struct {
 	In       io.Reader
 	Out, Err io.Writer
-	Sizes    <-chan api.TerminalSize // the changes of a terminal; may be nil
+	Sizes    <-chan api.TerminalSize // the size changes of the terminal; may be nil
 }
 
-// Shell runs a program on a machine, and returns its exit code. A read of the input may be pending then.
+// Shell runs a program on a machine, and returns its exit code. A read of s.In may still be pending when Shell returns.
 func (c *Client) Shell(ctx context.Context, q api.ShellRequest, s Streams) (exit int, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -26,7 +26,7 @@ func (c *Client) Shell(ctx context.Context, q api.ShellRequest, s Streams) (exit
 	q.Content = body
 	input := shellInput{w}
 	go func() {
-		_, _ = io.Copy(input, s.In) // an input that fails has ended
+		_, _ = io.Copy(input, s.In) // a read error ends the input
 		_ = w.Close()
 	}()
 
@@ -34,7 +34,7 @@ func (c *Client) Shell(ctx context.Context, q api.ShellRequest, s Streams) (exit
 		for {
 			select {
 			case size := <-s.Sizes:
-				_ = input.send(api.ShellInput{Size: &size}) // the input may have ended
+				_ = input.send(api.ShellInput{Size: &size}) // the input may already be closed
 			case <-ctx.Done():
 				return
 			}
@@ -65,9 +65,10 @@ func (c *Client) Shell(ctx context.Context, q api.ShellRequest, s Streams) (exit
 	return 0, err
 }
 
-// shellInput writes the body of an api.ShellRequest. A pipe keeps the lines of concurrent calls apart.
+// shellInput writes the body of an api.ShellRequest. The pipe keeps the lines of concurrent calls from being mixed.
 type shellInput struct{ pipe *io.PipeWriter }
 
 func (w shellInput) send(part api.ShellInput) error { return json.NewEncoder(w.pipe).Encode(part) }
 
+// Write sends p as standard input of the program.
 func (w shellInput) Write(p []byte) (int, error) { return len(p), w.send(api.ShellInput{Stdin: p}) }

@@ -16,22 +16,23 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// ErrConnection reports that a manager on another host cannot be reached, or not any more.
+// ErrConnection reports that a manager on another host cannot be reached, or that the connection was lost.
 var ErrConnection = i18n.Errorf("the connection failed")
 
-// Login is what a client needs for a manager on TCP.
+// Login has what a client needs to connect to a manager over TCP.
 type Login struct {
-	Address     string `json:"address"` // such as https://ops.example.org:8443
-	Token       string `json:"token"`
-	Fingerprint string `json:"fingerprint,omitempty"` // sha256:HEX of its certificate; "" for the system's authorities
+	Address string `json:"address"` // such as https://ops.example.org:8443
+	Token   string `json:"token"`
+	// Fingerprint is sha256:HEX of the manager's certificate. If it is "", the system's authorities are trusted.
+	Fingerprint string `json:"fingerprint,omitempty"`
 }
 
-// ParseAddress reads the address of a manager. It refuses one to which a token would travel unencrypted.
+// ParseAddress parses the address of a manager. It rejects an address to which a token would be sent unencrypted.
 func ParseAddress(address string) (*url.URL, error) {
 	u, err := url.Parse(strings.TrimSuffix(address, "/"))
 	if err != nil || (u.Scheme != "https" && u.Scheme != "http") || u.Hostname() == "" ||
 		*u != (url.URL{Scheme: u.Scheme, Host: u.Host}) {
-		// The text is not repeated, because it may be a token or a link.
+		// The error does not repeat the text, because it may be a token or a link.
 		return nil, i18n.Errorf("the address of a manager is written https://HOST:PORT, with nothing before or after it")
 	}
 
@@ -42,8 +43,8 @@ func ParseAddress(address string) (*url.URL, error) {
 	return u, nil
 }
 
-// TCP returns the transport to a manager by its address. It treats silence as Socket does, and follows no redirection.
-// disconnect closes the connections that are not in use.
+// TCP returns a transport to the manager at an address. It detects an unresponsive manager as Socket does, and does not
+// follow redirects. disconnect closes the idle connections.
 func TCP(l Login) (_ Transport, disconnect func(), err error) {
 	t := &tcpTransport{token: strings.TrimSpace(l.Token)}
 	t.address, err = ParseAddress(l.Address)
@@ -71,8 +72,8 @@ func TCP(l Login) (_ Transport, disconnect func(), err error) {
 	return t.send, t.http.CloseIdleConnections, nil
 }
 
-// pinned returns the settings that accept one certificate, whoever signed it. The handshake still proves that the
-// server has its key, see the example of tls.Config.VerifyConnection.
+// pinnedTLSConfig returns a TLS configuration that accepts only the certificate with the given fingerprint, whoever
+// signed it. The handshake still proves that the server has the key; see the example of tls.Config.VerifyConnection.
 func pinned(fingerprint string) (*tls.Config, error) {
 	digits := strings.ReplaceAll(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(fingerprint)), "sha256:"),
 		":", "")
@@ -97,6 +98,7 @@ type tcpTransport struct {
 	http    http.Transport
 }
 
+// send is the Transport. It rewords the errors so that they name the manager's address.
 func (t *tcpTransport) send(ctx context.Context, r Request, take Take) error {
 	err := watched(ctx, t.ping, func(ctx context.Context) error { return send(ctx, t, r, take) })
 	switch {
@@ -111,18 +113,19 @@ func (t *tcpTransport) send(ctx context.Context, r Request, take Take) error {
 	return err
 }
 
-// ping is that of a socket. It has no token, and is not audited.
+// ping is the counterpart of pingSocket for TCP. It sends no token, and is not audited.
 func (t *tcpTransport) ping(ctx context.Context) {
 	req := http.Request{Method: http.MethodOptions, URL: new(*t.address), Header: http.Header{}}
 	req.URL.Path = "*"
 	if res, err := t.http.RoundTrip(req.WithContext(ctx)); err == nil {
-		_ = res.Body.Close() // it is empty
-	} else if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() { // that is no reaction
+		_ = res.Body.Close() // the body is empty
+	} else if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() { // not a sign of life
 		<-ctx.Done()
 	}
 }
 
-// RoundTrip implements http.RoundTripper.
+// RoundTrip sends a request to the manager's address, with the token. It fails if the response does not come from a
+// manager.
 func (t *tcpTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	req = req.Clone(req.Context())
 	req.URL.Scheme = t.address.Scheme
@@ -138,9 +141,9 @@ func (t *tcpTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		return res, nil
 	}
 
-	_ = res.Body.Close() // it is not read
+	_ = res.Body.Close() // the body is not needed
 	advice := i18n.Text("check the address")
-	if res.TLS == nil && res.StatusCode == http.StatusBadRequest { // as net/http answers on a port with TLS
+	if res.TLS == nil && res.StatusCode == http.StatusBadRequest { // net/http answers like this on a TLS port
 		advice = "try https"
 	}
 
@@ -151,7 +154,7 @@ func (t *tcpTransport) failed(reason i18n.Text) error {
 	return i18n.Errorf("ask %s: %w: %s", t.address, ErrConnection, reason)
 }
 
-// explain says why a request was not answered, and what to do.
+// explainConnectionError says why a request got no response, and what the user can do.
 func explain(err error) i18n.Text {
 	dial, _ := errors.AsType[*net.OpError](err)
 	switch {

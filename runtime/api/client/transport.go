@@ -21,26 +21,26 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// Request is a request before it is sent.
+// Request is a request that has not been encoded yet.
 type Request struct {
 	api.Endpoint
-	Application string // "" for the first one of a manager, or for that of a gateway
+	Application string // "" for the manager's first application, or for the gateway's application
 	Parameters  any    // points to a value of the type that the endpoint names
 }
 
-// Take receives a value of a response. Its error ends the request.
+// Take receives one value of a response. If it returns an error, the request is canceled.
 type Take func(json.RawMessage) error
 
-// Transport sends a request. It returns at the end of the response.
+// Transport sends a request, passes the values of the response to take, and returns at the end of the response.
 type Transport func(ctx context.Context, r Request, take Take) error
 
 const (
-	longestLine = 64 << 20 // limits one value of a response
+	longestLine = 64 << 20 // limits the size of one value of a response
 	dialTimeout = 10 * time.Second
 )
 
-// Socket returns the transport to the manager at a unix socket. A response may be silent for any time, as long as the
-// manager reacts to other requests. Otherwise the error is api.ErrUnresponsive, see api.Caller.
+// Socket returns a transport to the manager at a unix socket. A response may pause for any length of time, as long as
+// the manager responds to pings. Otherwise the request fails with api.ErrUnresponsive; see api.Caller.
 func Socket(path string) Transport {
 	transport := &http.Transport{
 		DisableKeepAlives: true,
@@ -50,7 +50,7 @@ func Socket(path string) Transport {
 	return func(ctx context.Context, r Request, take Take) error {
 		err := watched(ctx, func(ctx context.Context) { ping(ctx, path) },
 			func(ctx context.Context) error { return send(ctx, transport, r, take) })
-		// net/http has no type for it
+		// net/http has no error type for a response that is not HTTP.
 		if errors.Is(err, api.ErrEnded) && strings.Contains(err.Error(), "malformed HTTP") {
 			return callReleased(ctx, path, r, take)
 		}
@@ -58,7 +58,7 @@ func Socket(path string) Transport {
 	}
 }
 
-// watched calls request, and ends it with api.ErrUnresponsive if ping does not return within the timeout.
+// runWithPings calls request, and cancels it with api.ErrUnresponsive if ping does not return within the timeout.
 func watched(ctx context.Context, ping func(context.Context), request func(context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
@@ -77,6 +77,7 @@ func watched(ctx context.Context, ping func(context.Context), request func(conte
 	return err
 }
 
+// dialSocket connects to a unix socket. Its error wraps api.ErrNoManager.
 func dial(ctx context.Context, socket string) (net.Conn, error) {
 	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "unix", socket)
 	if err != nil {
@@ -85,8 +86,8 @@ func dial(ctx context.Context, socket string) (net.Conn, error) {
 	return conn, nil
 }
 
-// Over returns the transport to a gateway at the other end of a connection. It speaks HTTP/2, so that all requests
-// share the connection. The caller closes that.
+// Over returns a transport to the gateway at the other end of conn. It uses HTTP/2, so that all requests share the
+// connection. The caller must close conn.
 func Over(conn net.Conn) Transport {
 	var used atomic.Bool
 	transport := &http.Transport{Protocols: new(http.Protocols), MaxConnsPerHost: 1}
@@ -101,6 +102,8 @@ func Over(conn net.Conn) Transport {
 	return func(ctx context.Context, r Request, take Take) error { return send(ctx, transport, r, take) }
 }
 
+// sendHTTP sends a request, and passes the values or the document of the response to take. An unknown route results in
+// api.ErrOldManager.
 func send(ctx context.Context, transport http.RoundTripper, r Request, take Take) error {
 	req, err := r.http(ctx)
 	if err != nil {
@@ -135,7 +138,8 @@ func send(ctx context.Context, transport http.RoundTripper, r Request, take Take
 	return cmp.Or(ctx.Err(), err)
 }
 
-// http returns the request with its parameters in the query of a GET, otherwise in the body.
+// toHTTP encodes the request. The parameters go into the URL query for a GET and for a request with a stream as its
+// body, and otherwise into the body.
 func (r Request) http(ctx context.Context) (*http.Request, error) {
 	text, err := json.Marshal(r.Parameters)
 	if err != nil {
@@ -167,7 +171,7 @@ func (r Request) http(ctx context.Context) (*http.Request, error) {
 	return req, err
 }
 
-// values passes the lines of a response to take.
+// readValues passes each line of a response to take. If a line is an error, it returns that error.
 func values(body io.Reader, take Take) error {
 	in := bufio.NewScanner(body)
 	in.Buffer(make([]byte, 0, 64<<10), longestLine)
@@ -175,8 +179,8 @@ func values(body io.Reader, take Take) error {
 
 	for in.Scan() {
 		line := in.Bytes()
-		if bytes.HasPrefix(line, []byte(`{"error":`)) { // no value begins with this field
-			e := api.Error{Code: api.ErrRefused.Code} // older managers send none
+		if bytes.HasPrefix(line, []byte(`{"error":`)) { // no other value starts with this field
+			e := api.Error{Code: api.ErrRefused.Code} // older managers send no code
 			if err := i18n.Unmarshal(line, &e); err != nil {
 				return i18n.Errorf("read the response: %w", err)
 			}
@@ -197,7 +201,7 @@ func values(body io.Reader, take Take) error {
 	return nil
 }
 
-// parts passes a document to take, as it arrives.
+// readDocument passes a document to take, in parts as they arrive.
 func parts(body io.Reader, take Take) error {
 	for buffer := make([]byte, 64<<10); ; {
 		n, err := body.Read(buffer)

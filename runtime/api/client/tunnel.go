@@ -11,15 +11,16 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// Tunnel is a port on loopback whose connections go to the console of a manager, through the transport of a client.
-// It grants nothing: the manager asks them for tokens.
+// Tunnel is a loopback port whose connections are forwarded to a manager's console, through the transport of a client.
+// It grants no access by itself, because the manager still requires tokens.
 type Tunnel struct {
-	Address string // its URL
+	Address string // the URL of the port
 	work    sync.WaitGroup
 	ended   error
 }
 
-// OpenTunnel opens a tunnel, which lasts until ctx or the transport ends. It outlasts managers.
+// OpenTunnel opens a tunnel, which lasts until ctx is canceled or the transport fails. It survives restarts of the
+// manager.
 func (c *Client) OpenTunnel(ctx context.Context) (*Tunnel, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -51,13 +52,14 @@ func (c *Client) OpenTunnel(ctx context.Context) (*Tunnel, error) {
 	return t, nil
 }
 
-// Wait returns why the tunnel has ended, when it has.
+// Wait blocks until the tunnel is closed, and returns the reason.
 func (t *Tunnel) Wait() error {
 	t.work.Wait()
 	return t.ended
 }
 
-// carry passes one connection on. However the browser ends it, that is no error.
+// forwardConn forwards one browser connection to the manager. It is never an error when the browser closes the
+// connection.
 func (c *Client) carry(ctx context.Context, conn net.Conn) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

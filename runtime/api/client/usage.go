@@ -7,7 +7,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// Usage lets the agents measure, which takes up to two seconds. A manager of an earlier release has no figures.
+// Usage returns the resource usage that the agents measure, which takes up to two seconds. It returns nil for an older
+// manager, which cannot measure.
 func (c *Client) Usage(ctx context.Context) (api.Usage, error) {
 	usage, err := Get(ctx, c, api.GetUsage, api.None{})
 	if errors.Is(err, api.ErrOldManager) {

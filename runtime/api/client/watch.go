@@ -13,19 +13,21 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// errEnough ends a response that the client has no more use for.
+// errStopReading is returned by a callback to cancel a response whose rest the client does not need.
 var errEnough = i18n.Errorf("the client has what it needs")
 
-// Events passes the events after a revision to take, until ctx or the manager ends.
+// Events passes the events after a revision to take, until ctx is canceled or the manager stops.
 func (c *Client) Events(ctx context.Context, q api.EventQuery, take func(feed.Event) error) error {
 	return Follow(ctx, c, api.GetEvents, q, func(u api.Update) error { return take(u.Event) })
 }
 
-// Watch passes the view of the application to take, then each new one, until ctx or the manager ends.
+// Watch passes the current view of the application to take, and then each new view, until ctx is canceled or the
+// manager stops.
 func (c *Client) Watch(ctx context.Context, take func(api.View) error) error {
 	return c.watch(api.WithTimeout(ctx, api.Never), take)
 }
 
+// streamViews implements Watch, with the timeout of the caller in ctx.
 func (c *Client) watch(ctx context.Context, take func(api.View) error) error {
 	var v api.View
 	return Stream(ctx, c, api.GetEvents, api.EventQuery{State: true}, func(u api.Update) error {
@@ -37,7 +39,7 @@ func (c *Client) watch(ctx context.Context, take func(api.View) error) error {
 	})
 }
 
-// View returns the present view of the application.
+// View returns the current view of the application.
 func (c *Client) View(ctx context.Context) (view api.View, err error) {
 	err = c.watch(ctx, func(v api.View) error {
 		view = v
@@ -52,14 +54,14 @@ func (c *Client) View(ctx context.Context) (view api.View, err error) {
 }
 
 const (
-	// agentTimeout is the time in which agents connect again, with a margin.
+	// agentTimeout is the time within which agents reconnect, plus a margin.
 	agentTimeout = status.Returning + 3*time.Second
-	// hintAfter is how long a user waits before the reason is reported.
+	// hintDelay is how long a user waits before being told the reason.
 	hintAfter = 1500 * time.Millisecond
 )
 
-// AwaitAgents waits until the manager has heard each agent or given it up, so that a plan begins with the present
-// states. It returns at the latest when agents have had the time to connect again.
+// AwaitAgents waits until the manager has heard from each agent or has given up on it, so that a plan starts from the
+// current states. It waits no longer than the time that agents need to reconnect.
 func (c *Client) AwaitAgents(ctx context.Context, progress func(i18n.Text)) error {
 	within, cancel := context.WithTimeout(ctx, agentTimeout)
 	defer cancel()

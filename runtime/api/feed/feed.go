@@ -1,8 +1,9 @@
 // Package feed is the log of what happens in a manager.
 //
-// Every event has a revision. Timeline, messages of roboconf up, scenarios and traces are made from it. A subscriber
-// can have several changes of one instance within a short time merged into one. One that reads too slowly is dropped;
-// when it subscribes again, it gets the events that it missed (MG-70 to MG-73).
+// Every event has a revision. The timeline, the messages of roboconf up, scenarios and traces are all built from these
+// events. A subscriber can ask for changes of one instance that occur within a short time to be merged into one event.
+// A subscriber that reads too slowly is dropped; when it subscribes again, it gets the events that it missed (MG-70 to
+// MG-73).
 package feed
 
 import (
@@ -26,27 +27,27 @@ const (
 	Changed  What = "CHANGED"
 	Deleted  What = "DELETED"
 	Damaged  What = "DAMAGED"
-	Finished What = "FINISHED" // an operation ended for one instance
+	Finished What = "FINISHED" // an operation has finished for one instance
 	Ruled    What = "RULE"     // a rule reacted to an event
-	Executed What = "COMMAND"  // a command has ended
-	Alarm    What = "ALARM"    // a rule, job or probe does not do its work, and a user should look at it
+	Executed What = "COMMAND"  // a command has finished
+	Alarm    What = "ALARM"    // a rule, job or probe does not work, and a user should look at it
 	Aborted  What = "ABORTED"  // a rollout was aborted
 	Said     What = "SAID"     // a text without a subject
-	Progress What = "PROGRESS" // a text about something that takes time, which a later one replaces
+	Progress What = "PROGRESS" // a progress message, which a later one replaces
 )
 
 // Event is one notification. Its subject is a template, a target, an application, an instance, or none.
 type Event struct {
 	Rev      uint64    `json:"rev"` // the revision; it increases by 1
 	Time     time.Time `json:"time"`
-	What     What      `json:"event"`         // its kind, such as CHANGED
+	What     What      `json:"event"`         // the kind of the event, such as CHANGED
 	Template string    `json:"tpl,omitempty"` // the name and version of a template
 	Target   string    `json:"target,omitempty"`
 	Machine  string    `json:"machine,omitempty"` // the machine whose agent sent the text
 	App      string    `json:"app,omitempty"`
 	Path     string    `json:"path,omitempty"`
-	// From and To are the states before and after. If several changes were merged, they are the state before the
-	// first and after the last.
+	// From and To are the states before and after the change. If several changes were merged, they are the states
+	// before the first change and after the last one.
 	From  lifecycle.State `json:"from"`
 	To    lifecycle.State `json:"to"`
 	Cause i18n.Text       `json:"cause,omitempty"`
@@ -54,13 +55,13 @@ type Event struct {
 	// Reported is when the agent reported the change, by the clock of its machine.
 	Reported time.Time          `json:"reported,omitzero"`
 	Failure  *lifecycle.Failure `json:"failure,omitempty"`
-	Op       string             `json:"op,omitempty"` // the operation that caused it
+	Op       string             `json:"op,omitempty"` // the operation that caused the event
 	Text     i18n.Text          `json:"msg,omitempty"`
 	Fault    i18n.Text          `json:"fault,omitempty"` // the fault that was injected, if the text is about one
-	// Command is the command that has ended, and Origin says who ran it: user, rule, schedule or command.
+	// Command is the command that has finished, and Origin says who ran it: user, rule, schedule or command.
 	Command string `json:"command,omitempty"`
 	Origin  string `json:"origin,omitempty"`
-	// Unclean is for the Progress of a removal, see api.Report. It does not leave the process.
+	// Unclean is set in the Progress events of a removal; see api.Report. It is never sent to another process.
 	Unclean i18n.Text `json:"-"`
 }
 
@@ -69,7 +70,7 @@ func OfFault(fault i18n.Text) Event {
 	return Event{What: Said, Text: i18n.Textf("fault: %s", fault), Fault: fault}
 }
 
-// Outcome returns how an operation ended; "" if the event is not Finished.
+// Outcome returns the result of the operation of a Finished event, and "" for any other event.
 func (e Event) Outcome() message.Outcome {
 	if e.What != Finished {
 		return ""
@@ -77,7 +78,8 @@ func (e Event) Outcome() message.Outcome {
 	return message.Outcome(e.Cause.String())
 }
 
-// Probe returns the name of the event that a probe raised. Its text is "NAME: OUTPUT" in all languages.
+// Probe returns the name of the event that a probe raised. The text of such an event is "NAME: OUTPUT" in all
+// languages.
 func (e Event) Probe() string {
 	name, _, _ := strings.Cut(e.Text.String(), ": ")
 	return name
@@ -85,13 +87,14 @@ func (e Event) Probe() string {
 
 func (e *Event) instance() bool { return e.Path != "" }
 
-// Ring is how many events are kept for subscribers that come back (MG-73).
+// Ring is the number of events that are kept for subscribers that reconnect (MG-73).
 const Ring = 10_000
 
-// Burst is a time within which people see the changes of one instance as one (MG-73).
+// Burst is the time within which users perceive several changes of one instance as a single change (MG-73).
 const Burst = 50 * time.Millisecond
 
-// Feed distributes events. Its methods may be called from any goroutine. None waits for a subscriber.
+// Feed distributes events to subscribers. It is safe for concurrent use, and none of its methods waits for a
+// subscriber.
 type Feed struct {
 	first uint64
 
@@ -102,13 +105,13 @@ type Feed struct {
 	rev    uint64
 	subs   map[*Subscription]struct{}
 	closed bool
-	timers sync.WaitGroup // of the subscriptions that merge events
+	timers sync.WaitGroup // the timers of the subscriptions that merge events
 }
 
 type subject struct{ app, path string }
 
-// New returns a feed without subscribers that keeps the last events, up to ring. last is the highest revision that was
-// ever used; the first event gets the next one.
+// New returns a feed without subscribers that keeps the last ring events. last is the highest revision that was ever
+// used; the first event gets the next revision.
 func New(last uint64, ring int) *Feed {
 	return &Feed{first: last, limit: ring, rev: last, subs: map[*Subscription]struct{}{}}
 }
@@ -116,7 +119,8 @@ func New(last uint64, ring int) *Feed {
 // First returns the revision before the first event.
 func (f *Feed) First() uint64 { return f.first }
 
-// Publish adds an event. It sets the revision, and the time unless it is set.
+// Publish stores an event and sends it to the subscribers. It assigns the event's revision, and its time unless that is
+// already set.
 func (f *Feed) Publish(e Event) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -151,19 +155,19 @@ func (f *Feed) Revision() uint64 {
 	return f.rev
 }
 
-// Why a subscription ended.
+// These errors say why a subscription has ended.
 var (
 	ErrSlow   = i18n.Errorf("the subscriber reads too slowly; subscribe again with the last revision that it received")
 	ErrClosed = i18n.Errorf("the manager stops")
 	ErrMissed = i18n.Errorf("the events after this revision are not kept any more; read the whole state again")
 )
 
-// Subscription receives events. Events is closed when it ends; Err says why.
+// Subscription receives the events of a feed. When the subscription ends, Events is closed and Err says why.
 type Subscription struct {
 	// Events arrive in order of their revisions, without a gap unless events are merged.
 	Events <-chan Event
-	// Missed is true when events after the requested revision are not stored any more. The subscriber must then read
-	// the whole state again. From is the revision before the first event that will arrive.
+	// Missed is true if events after the requested revision are no longer stored. The subscriber must then read the
+	// whole state again. From is the revision before the first event that will arrive.
 	Missed bool
 	From   uint64
 
@@ -173,16 +177,17 @@ type Subscription struct {
 
 	merge   time.Duration
 	waiting []Event         // changes of instances that are not sent yet, in order of their revisions
-	of      map[subject]int // index in waiting
+	of      map[subject]int // the index in waiting of each instance's last change
 	timer   *time.Timer
 }
 
-// pending is how many events may wait for a subscriber before it is dropped, not counting those that it missed.
+// maxPending is the number of events that may wait for a subscriber before it is dropped. The missed events that it
+// gets on subscribing are not counted.
 const pending = 1_000
 
-// Subscribe returns the events after a revision; 0 means from now on. Changes of one instance within merge become one
-// event, from the first state to the last one; 0 merges none. A subscriber that does not read its events is dropped
-// with ErrSlow.
+// Subscribe returns a subscription to the events after the revision since; 0 means from now on. Changes of one instance
+// within the duration merge become one event, from the first state to the last; 0 disables merging. A subscriber that
+// does not read its events is dropped with ErrSlow.
 func (f *Feed) Subscribe(since uint64, merge time.Duration) *Subscription {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -215,13 +220,13 @@ func (f *Feed) Subscribe(since uint64, merge time.Duration) *Subscription {
 	return s
 }
 
-// Follow passes the events after a revision to take, until ctx ends or take returns an error. It subscribes again when
-// it was too slow. If events were missed, it returns ErrMissed.
+// Follow passes the events after a revision to take, until ctx is canceled or take returns an error. If it is dropped
+// for being too slow, it subscribes again. If events are no longer stored, it returns ErrMissed.
 func (f *Feed) Follow(ctx context.Context, since uint64, merge time.Duration, take func(Event) error) error {
 	return f.Subscribe(since, merge).Follow(ctx, take)
 }
 
-// Follow is Feed.Follow, from the first event of the subscription on. It closes the subscription.
+// Follow is like Feed.Follow, starting with the first event of the subscription. It closes the subscription.
 func (s *Subscription) Follow(ctx context.Context, take func(Event) error) error {
 	for {
 		if s.Missed {
@@ -242,6 +247,8 @@ func (s *Subscription) Follow(ctx context.Context, take func(Event) error) error
 	}
 }
 
+// forwardEvents passes events to take until the subscription ends, ctx is canceled or take fails. It then closes the
+// subscription.
 func (s *Subscription) pass(ctx context.Context, take func(Event) error) error {
 	defer s.Close()
 
@@ -262,7 +269,8 @@ func (s *Subscription) pass(ctx context.Context, take func(Event) error) error {
 	}
 }
 
-// take sends an event, or merges it. The caller holds the lock of the feed, as for the functions below.
+// sendOrMerge sends an event to the subscriber, or holds it back to merge it with later changes. The caller must hold
+// the feed's lock.
 func (s *Subscription) take(e Event) {
 	if !e.instance() || e.What != Changed || s.merge <= 0 {
 		s.flush() // the event must not overtake others
@@ -273,7 +281,7 @@ func (s *Subscription) take(e Event) {
 	key := subject{e.App, e.Path}
 	if at, known := s.of[key]; known {
 		e.From = s.waiting[at].From
-		s.waiting[at].Rev = 0 // it is part of the later one
+		s.waiting[at].Rev = 0 // the earlier change is now part of the later one
 	}
 
 	s.of[key] = len(s.waiting)
@@ -285,7 +293,7 @@ func (s *Subscription) take(e Event) {
 	}
 }
 
-// late sends the merged events after their time.
+// flushOnTimer sends the merged events when the merge interval has passed.
 func (s *Subscription) late() {
 	defer s.feed.timers.Done()
 	s.feed.mu.Lock()
@@ -294,6 +302,7 @@ func (s *Subscription) late() {
 	s.flush()
 }
 
+// flush sends the events that were held back, and stops the timer. The caller must hold the feed's lock.
 func (s *Subscription) flush() {
 	if s.timer != nil && s.timer.Stop() {
 		s.feed.timers.Done()
@@ -310,6 +319,8 @@ func (s *Subscription) flush() {
 	clear(s.of)
 }
 
+// send queues an event for the subscriber, and drops the subscriber if its queue is full. The caller must hold the
+// feed's lock.
 func (s *Subscription) send(e Event) {
 	if _, on := s.feed.subs[s]; !on {
 		return
@@ -331,13 +342,15 @@ func (s *Subscription) Close() {
 	s.feed.end(s, nil)
 }
 
-// Err returns why Events was closed; nil after Close.
+// Err returns why Events was closed. It returns nil if Close ended the subscription.
 func (s *Subscription) Err() error {
 	s.feed.mu.Lock()
 	defer s.feed.mu.Unlock()
 	return s.err
 }
 
+// endSubscription removes a subscription and closes its channel, unless it has already ended. The caller must hold the
+// feed's lock.
 func (f *Feed) end(s *Subscription, cause error) {
 	if _, on := f.subs[s]; on {
 		delete(f.subs, s)

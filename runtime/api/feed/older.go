@@ -6,7 +6,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Injected returns the fault that the event reports; "" for none. Earlier managers have it only in the text.
+// Injected returns the injected fault that the event reports, or "" if there is none. Older managers only mention the
+// fault in the text.
 func (e Event) Injected() i18n.Text {
 	if e.Fault != "" {
 		return e.Fault
@@ -19,7 +20,7 @@ func (e Event) Injected() i18n.Text {
 	return ""
 }
 
-// Run returns Command and Origin, which an older manager has only in Text.
+// Run returns the event's Command and Origin. For an older manager, it extracts them from Text.
 func (e *Event) Run() (command, origin string) {
 	if e.What != Executed || e.Command != "" {
 		return e.Command, e.Origin

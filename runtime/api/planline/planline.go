@@ -1,4 +1,4 @@
-// Package planline defines the lines in which users read plans.
+// Package planline defines the lines in which plans are shown to users.
 //
 // Programs decide by the kind and the topic of a line, never by its text.
 package planline
@@ -16,10 +16,11 @@ type Line struct {
 	Kind  Kind      `json:"kind"`            // note, warning, refusal, step, addition or preparation
 	Topic Topic     `json:"topic,omitempty"` // noInstances, machineDiffers, expiry, port, volume, visitors or cost
 	Path  string    `json:"path,omitempty"`  // the first instance that a step concerns
-	Text  i18n.Text `json:"text"`            // the whole line, with its sign or number
+	Text  i18n.Text `json:"text"`            // the whole line, including its sign or number
 	// RemovedBy is what removes the machines after an expiry: manager, clean or destroy.
 	RemovedBy Remover `json:"removedBy,omitempty"`
-	// Columns are the parts of a row of the table of steps: number, the steps that it waits for, step, reason.
+	// Columns are the cells of a row in the table of steps: the number, the steps that it waits for, the step and the
+	// reason.
 	Columns [4]i18n.Text `json:"columns,omitzero"`
 }
 
@@ -30,9 +31,9 @@ type Kind string
 const (
 	Note        Kind = "note"
 	Warning     Kind = "warning"     // a risk, a use of the host, or a change that cannot be applied
-	Refusal     Kind = "refusal"     // why no step is done
+	Refusal     Kind = "refusal"     // why no step is executed
 	Step        Kind = "step"        // a numbered step or phase
-	Addition    Kind = "addition"    // a step that makes an image, or an instance of a first deployment
+	Addition    Kind = "addition"    // a step that builds an image, or an instance of a first deployment
 	Preparation Kind = "preparation" // a step that changes the manager or an agent
 	Output      Kind = "output"      // what a machine has printed
 )
@@ -44,24 +45,24 @@ type Topic string
 const (
 	NoInstances    Topic = "noInstances"    // the files have no instance, although something runs
 	MachineDiffers Topic = "machineDiffers" // a machine keeps packages or volumes that differ from the files
-	Expiry         Topic = "expiry"         // when machines expire; that time moves until the first plan is applied
-	Port           Topic = "port"           // a machine gets another port of the host than its usual one, or none
+	Expiry         Topic = "expiry"         // when machines expire; the time moves until the first plan is applied
+	Port           Topic = "port"           // a machine gets a host port other than its usual one, or none
 	Volume         Topic = "volume"         // which volume a machine gets
-	Visitors       Topic = "visitors"       // what they notice
+	Visitors       Topic = "visitors"       // what HTTP clients of the application notice
 	Cost           Topic = "cost"           // prices, the budget and quotas
 )
 
 // Remover is what removes machines that have expired.
 type Remover string
 
-// The removers: the manager, or one of two commands.
+// Expired machines are removed by the manager or by one of two commands.
 const (
 	ByManager Remover = "manager"
 	ByClean   Remover = "clean"
 	ByDestroy Remover = "destroy"
 )
 
-// Notef returns a line without a sign.
+// Notef returns a note, which is a line without a sign.
 func Notef(format i18n.Text, args ...any) Line {
 	return Line{Kind: Note, Text: i18n.Textf(format, args...)}
 }
@@ -71,7 +72,7 @@ func Warningf(format i18n.Text, args ...any) Line {
 	return Line{Kind: Warning, Text: i18n.Textf("! %s", i18n.Textf(format, args...))}
 }
 
-// Refusalf returns a line that gives a reason why no step is done.
+// Refusalf returns a line that says why no step is executed.
 func Refusalf(format i18n.Text, args ...any) Line {
 	return Line{Kind: Refusal, Text: i18n.Textf("refused: %s", i18n.Textf(format, args...))}
 }
@@ -94,19 +95,19 @@ func Notes(texts []i18n.Text) (lines []Line) {
 	return lines
 }
 
-// About returns the line with a topic.
+// About returns a copy of the line with the given topic.
 func (l Line) About(topic Topic) Line {
 	l.Topic = topic
 	return l
 }
 
-// At returns the line with the path of an instance.
+// At returns a copy of the line with the given instance path.
 func (l Line) At(path string) Line {
 	l.Path = path
 	return l
 }
 
-// With returns the line with a remark at its end.
+// With returns a copy of the line with a remark appended.
 func (l Line) With(remark i18n.Text) Line {
 	l.Text = i18n.Join(gap, l.Text, remark)
 	if last := len(l.Columns) - 1; l.Columns[0] != "" {
@@ -115,7 +116,7 @@ func (l Line) With(remark i18n.Text) Line {
 	return l
 }
 
-// IsStep reports whether the line is a step that can be done.
+// IsStep reports whether the line is an executable step.
 func (l Line) IsStep() bool { return l.Kind == Step || l.Kind == Addition || l.Kind == Preparation }
 
 // Words returns the text.
@@ -124,12 +125,12 @@ func (l Line) Words() i18n.Text { return l.Text }
 // String returns the text in English.
 func (l Line) String() string { return l.Text.String() }
 
-// Has reports whether a line has one of the kinds.
+// Has reports whether any of the lines has one of the kinds.
 func Has(lines []Line, kinds ...Kind) bool {
 	return slices.ContainsFunc(lines, func(l Line) bool { return slices.Contains(kinds, l.Kind) })
 }
 
-// HasTopic reports whether a line has a topic.
+// HasTopic reports whether any of the lines has the topic.
 func HasTopic(lines []Line, topic Topic) bool {
 	return slices.ContainsFunc(lines, func(l Line) bool { return l.Topic == topic })
 }
@@ -158,10 +159,11 @@ func Format(lines []Line, translate func(i18n.Text) string) (out []string) {
 	return out
 }
 
-// gap separates columns.
+// columnGap separates columns.
 const gap = "  "
 
-// Align returns the lines with the texts of rows made from their columns, aligned for the language of translate.
+// Align returns a copy of lines in which the text of each table row is built from its columns, aligned for the language
+// of translate.
 func Align(lines []Line, translate func(i18n.Text) string) []Line {
 	width := func(t i18n.Text) int { return utf8.RuneCountInString(translate(t)) }
 	var widest [len(Line{}.Columns)]int

@@ -1,4 +1,4 @@
-// Package visit describes what the visitors of an application notice of a change.
+// Package visit describes what the HTTP clients of an application, its visitors, notice during a change.
 package visit
 
 import (
@@ -8,17 +8,17 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Result is what a simulated visitor has seen.
+// Result is what a simulated visitor, an HTTP client of the application, has observed.
 type Result struct {
-	Entries     []string `json:"entries"`             // the paths of the instances that it has called
-	Interrupted bool     `json:"interrupted"`         // a request may fail; only then its details are set
-	Seconds     float64  `json:"seconds,omitempty"`   // for how long, until the last change
+	Entries     []string `json:"entries"`             // the paths of the instances that the visitor called
+	Interrupted bool     `json:"interrupted"`         // a request may fail; the details are only set then
+	Seconds     float64  `json:"seconds,omitempty"`   // how long requests fail, up to the last change
 	Partial     bool     `json:"partial,omitempty"`   // some requests succeed at all times
 	Lasting     bool     `json:"lasting,omitempty"`   // requests still fail at the end
-	SlowLink    bool     `json:"slowLink,omitempty"`  // they fail only if the link of a machine is slow
+	SlowLink    bool     `json:"slowLink,omitempty"`  // requests only fail if a machine's link is slow
 	Path        string   `json:"path,omitempty"`      // the instance that is the main cause
 	Component   string   `json:"component,omitempty"` // the component of that instance
-	Reason      Reason   `json:"reason,omitempty"`    // what it does: restarts, stops or down
+	Reason      Reason   `json:"reason,omitempty"`    // what that instance does: restarts, stops or down
 
 	Unknown []string `json:"unknown,omitempty"` // without an interruption: stopped services whose callers are not known
 }
@@ -26,14 +26,14 @@ type Result struct {
 // Unnoticed reports whether all requests are known to succeed.
 func (r Result) Unnoticed() bool { return !r.Interrupted && len(r.Unknown) == 0 }
 
-// Reason is what the instance that causes an interruption does.
+// Reason says what happens to the instance that causes an interruption.
 type Reason string
 
 // The reasons.
 const (
 	Restarts Reason = "restarts"
-	Stops    Reason = "stops" // it does not come back
-	Down     Reason = "down"  // it did not serve at the start
+	Stops    Reason = "stops" // the instance does not come back
+	Down     Reason = "down"  // the instance was not serving at the start
 )
 
 // String returns the result in English.
@@ -63,6 +63,7 @@ func (r Result) Words() i18n.Text {
 	return r.interruption(cause)
 }
 
+// describeInterruption returns the sentence that says how long and how completely requests fail.
 func (r Result) interruption(cause i18n.Text) i18n.Text {
 	lasts := fmt.Sprintf("%.0f s", max(r.Seconds, 1))
 	if r.Seconds >= 120 {

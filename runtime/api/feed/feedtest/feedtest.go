@@ -31,8 +31,8 @@ func (e Event) String() string {
 	return strings.Join(slices.DeleteFunc(words, func(w string) bool { return w == "" }), " ")
 }
 
-// Log has the events of a manager. A failed action, a lost machine or damaged data end every wait, unless the test
-// expects them.
+// Log holds the events of a manager. A failed action, a lost machine or damaged data make every wait fail, unless the
+// test expects them.
 type Log struct {
 	wait.Log[Event]
 
@@ -40,8 +40,8 @@ type Log struct {
 	expected []string
 }
 
-// Record records the events that follow passes on, until the test ends. follow is, for example, a call of
-// [feed.Feed.Follow]. When it returns, waits fail with its error.
+// Record records the events that follow delivers, until the test finishes. follow typically calls [feed.Feed.Follow].
+// Once follow has returned, waits fail with its error.
 func Record(t testing.TB, follow func(ctx context.Context, take func(feed.Event) error) error) *Log {
 	l := &Log{}
 	l.Unexpected = l.unexpected
@@ -60,13 +60,14 @@ func Record(t testing.TB, follow func(ctx context.Context, take func(feed.Event)
 	return l
 }
 
-// Expect allows failures of these instances and of those below them, from now on. "/" stands for all.
+// Expect allows failures of the instances at these paths and below them, from now on. "/" stands for all instances.
 func (l *Log) Expect(paths ...string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.expected = append(l.expected, paths...)
 }
 
+// checkExpected returns an error if an event is a failure that the test does not expect.
 func (l *Log) unexpected(e Event) error {
 	lost := e.To == lifecycle.Problem && e.From != e.To
 	if e.Failure == nil && !lost && e.What != feed.Damaged {
