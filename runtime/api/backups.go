@@ -22,7 +22,7 @@ var (
 )
 
 // ErrBackupKey asks for the key of the backups.
-var ErrBackupKey = define("backup_key", http.StatusConflict, "the key of the backups is missing or wrong")
+var ErrBackupKey = defineError("backup_key", http.StatusConflict, "the key of the backups is missing or wrong")
 
 // BackupRequest selects a data backup.
 type BackupRequest struct {

@@ -22,7 +22,12 @@ type Origin struct {
 
 // Encode returns the origin in the format of Caller.Origin.
 func (o Origin) Encode() string {
-	v := url.Values{"commit": {o.Commit}, "subject": {brief(o.Subject)}, "folder": {o.Folder}, "snapshot": {o.Snapshot}}
+	v := url.Values{
+		"commit":   {o.Commit},
+		"subject":  {truncateLine(o.Subject)},
+		"folder":   {o.Folder},
+		"snapshot": {o.Snapshot},
+	}
 	if o.Modified {
 		v.Set("modified", "true")
 	}
@@ -33,24 +38,24 @@ func (o Origin) Encode() string {
 func (o Origin) Path(name string) string { return strings.TrimPrefix(path.Join(o.Folder, name), "../") }
 
 var (
-	objectName = regexp.MustCompile(`^[0-9a-f]{40,64}$`)
-	folderName = regexp.MustCompile(`^\w[\w.-]{0,63}$`)
+	gitHashPattern    = regexp.MustCompile(`^[0-9a-f]{40,64}$`)
+	folderNamePattern = regexp.MustCompile(`^\w[\w.-]{0,63}$`)
 )
 
 // ParseOrigin is the inverse of Origin.Encode. It drops invalid fields, because other clients pass them to git.
 func ParseOrigin(text string) Origin {
 	v, _ := url.ParseQuery(text) // returns the valid parts despite an error
 	return Origin{
-		Commit:   objectName.FindString(v.Get("commit")),
-		Subject:  brief(v.Get("subject")),
+		Commit:   gitHashPattern.FindString(v.Get("commit")),
+		Subject:  truncateLine(v.Get("subject")),
 		Modified: v.Get("modified") == "true",
-		Folder:   folderName.FindString(v.Get("folder")),
-		Snapshot: objectName.FindString(v.Get("snapshot")),
+		Folder:   folderNamePattern.FindString(v.Get("folder")),
+		Snapshot: gitHashPattern.FindString(v.Get("snapshot")),
 	}
 }
 
 // truncateLine returns the first 120 characters of a text, with control characters replaced by spaces.
-func brief(text string) string {
+func truncateLine(text string) string {
 	const limit = 120
 	runes := []rune(strings.Join(strings.FieldsFunc(text, unicode.IsControl), " "))
 	return string(runes[:min(len(runes), limit)])

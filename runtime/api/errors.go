@@ -23,62 +23,64 @@ type Error struct {
 
 // These are the errors of the API. Callers test for them with errors.Is.
 var (
-	ErrBadRequest = define("bad_request", http.StatusBadRequest, "the parameters are wrong")
-	ErrUntrusted  = define("untrusted", http.StatusForbidden,
+	ErrBadRequest = defineError("bad_request", http.StatusBadRequest, "the parameters are wrong")
+	ErrUntrusted  = defineError("untrusted", http.StatusForbidden,
 		"the application may not use this host", "folder", "environment")
 
-	ErrUnauthorized = define("unauthorized", http.StatusUnauthorized, "the token is missing or not known")
-	ErrExpired      = define("expired", http.StatusUnauthorized, "the token has expired")
-	ErrForbidden    = define("forbidden", http.StatusForbidden, "the token does not allow this", "role")
-	ErrForeign      = define("foreign_origin", http.StatusForbidden,
+	ErrUnauthorized = defineError("unauthorized", http.StatusUnauthorized, "the token is missing or not known")
+	ErrExpired      = defineError("expired", http.StatusUnauthorized, "the token has expired")
+	ErrForbidden    = defineError("forbidden", http.StatusForbidden, "the token does not allow this", "role")
+	ErrForeign      = defineError("foreign_origin", http.StatusForbidden,
 		"pages of other addresses may not use this manager")
-	ErrTooMany = define("too_many_requests", http.StatusTooManyRequests, "too many logins or requests")
+	ErrTooMany = defineError("too_many_requests", http.StatusTooManyRequests, "too many logins or requests")
 
-	ErrNoRoute       = define("no_route", http.StatusNotFound, "there is no such request")
-	ErrNoDeployment  = define("no_deployment", http.StatusNotFound, "no such deployment")
-	ErrNoApplication = define("no_application", http.StatusNotFound, "no such application", "name")
-	ErrNoInstance    = define("no_instance", http.StatusNotFound, "no such instance", "path")
-	ErrNoOperation   = define("no_operation", http.StatusNotFound, "the history has no such operation")
-	ErrNoVersion     = define("no_version", http.StatusNotFound,
+	ErrNoRoute       = defineError("no_route", http.StatusNotFound, "there is no such request")
+	ErrNoDeployment  = defineError("no_deployment", http.StatusNotFound, "no such deployment")
+	ErrNoApplication = defineError("no_application", http.StatusNotFound, "no such application", "name")
+	ErrNoInstance    = defineError("no_instance", http.StatusNotFound, "no such instance", "path")
+	ErrNoOperation   = defineError("no_operation", http.StatusNotFound, "the history has no such operation")
+	ErrNoVersion     = defineError("no_version", http.StatusNotFound,
 		"there are no other files with which everything was started")
-	ErrNoRelease = define("no_release", http.StatusNotFound, "no such release is kept")
-	ErrNoFiles   = define("no_files", http.StatusNotFound,
+	ErrNoRelease = defineError("no_release", http.StatusNotFound, "no such release is kept")
+	ErrNoFiles   = defineError("no_files", http.StatusNotFound,
 		"the host does not have these files; send them again", "digest")
-	ErrMistaken = define("mistaken", http.StatusNotFound, "nothing was removed")
-	ErrMethod   = define("wrong_method", http.StatusMethodNotAllowed, "the request has another method")
+	ErrMistaken = defineError("mistaken", http.StatusNotFound, "nothing was removed")
+	ErrMethod   = defineError("wrong_method", http.StatusMethodNotAllowed, "the request has another method")
 
-	ErrRefused   = define("refused", http.StatusConflict, "the deployment refuses")
-	ErrOtherPlan = define("other_plan", http.StatusConflict,
+	ErrRefused   = defineError("refused", http.StatusConflict, "the deployment refuses")
+	ErrOtherPlan = defineError("other_plan", http.StatusConflict,
 		"the files or the deployment changed since; look at the plan again", "digest")
-	ErrBlocked   = define("blocked", http.StatusConflict, "the plan is refused")
-	ErrStuck     = define("stuck", http.StatusConflict, "not everything is started")
-	ErrReplaced  = define("replaced", http.StatusConflict, "a newer rollout has replaced this one")
-	ErrSecrets   = define("missing_secrets", http.StatusConflict, "secrets are missing", "names")
-	ErrHostsAway = define("hosts_away", http.StatusConflict, "hosts do not answer", "hosts")
-	ErrRestart   = define("restart_needed", http.StatusConflict, "the manager must be restarted for a plan")
-	ErrMissed    = define("events_missed", http.StatusGone, "the events are not kept any more")
-	ErrFiles     = define("invalid_files", http.StatusUnprocessableEntity, "the files have severe problems")
-	ErrHeld      = define("in_use", http.StatusLocked, "the deployment is in use by another roboconf")
+	ErrBlocked   = defineError("blocked", http.StatusConflict, "the plan is refused")
+	ErrStuck     = defineError("stuck", http.StatusConflict, "not everything is started")
+	ErrReplaced  = defineError("replaced", http.StatusConflict, "a newer rollout has replaced this one")
+	ErrSecrets   = defineError("missing_secrets", http.StatusConflict, "secrets are missing", "names")
+	ErrHostsAway = defineError("hosts_away", http.StatusConflict, "hosts do not answer", "hosts")
+	ErrRestart   = defineError("restart_needed", http.StatusConflict, "the manager must be restarted for a plan")
+	ErrMissed    = defineError("events_missed", http.StatusGone, "the events are not kept any more")
+	ErrFiles     = defineError("invalid_files", http.StatusUnprocessableEntity, "the files have severe problems")
+	ErrHeld      = defineError("in_use", http.StatusLocked, "the deployment is in use by another roboconf")
 
 	// ErrConfirm refuses to stop or destroy something in an environment without a confirmation. The same request
 	// succeeds with the environment's name in Caller.Confirmed.
-	ErrConfirm = define("confirmation_needed", http.StatusPreconditionRequired,
+	ErrConfirm = defineError("confirmation_needed", http.StatusPreconditionRequired,
 		"the name of the environment is needed", "environment", "action", "steps", "stepCount", "digest", "losses")
-	ErrWrongName = define("wrong_confirmation", http.StatusPreconditionFailed,
+	ErrWrongName = defineError("wrong_confirmation", http.StatusPreconditionFailed,
 		"that is not the name of the environment", "environment")
 	// ErrLosesData refuses a plan that Approval.Upgrade does not cover.
-	ErrLosesData = define("loses_data", http.StatusPreconditionFailed, "the plan can lose data", "digest", "losses")
+	ErrLosesData = defineError("loses_data", http.StatusPreconditionFailed,
+		"the plan can lose data", "digest", "losses")
 
-	ErrNeedsHost = define("needs_host", http.StatusNotImplemented,
+	ErrNeedsHost = defineError("needs_host", http.StatusNotImplemented,
 		"a token cannot do this; an administrator can, over SSH or on the host of the manager")
-	ErrOldManager   = define("old_manager", http.StatusNotImplemented, "end it, then run roboconf up again")
-	ErrEnded        = define("ended", http.StatusBadGateway, "the program ended")
-	ErrManagerEnded = define("manager_ended", http.StatusBadGateway,
+	ErrOldManager   = defineError("old_manager", http.StatusNotImplemented, "end it, then run roboconf up again")
+	ErrEnded        = defineError("ended", http.StatusBadGateway, "the program ended")
+	ErrManagerEnded = defineError("manager_ended", http.StatusBadGateway,
 		"the manager of the deployment ended unexpectedly; its log is manager.log in the folder of the deployment")
-	ErrIncomplete   = define("incomplete", http.StatusBadGateway, "the list may be incomplete")
-	ErrNoManager    = define("no_manager", http.StatusServiceUnavailable, "no manager listens")
-	ErrUnhealthy    = define("unhealthy", http.StatusServiceUnavailable, "a part of the manager does not work", "part")
-	ErrUnresponsive = define("unresponsive", http.StatusGatewayTimeout, "does not answer")
+	ErrIncomplete = defineError("incomplete", http.StatusBadGateway, "the list may be incomplete")
+	ErrNoManager  = defineError("no_manager", http.StatusServiceUnavailable, "no manager listens")
+	ErrUnhealthy  = defineError("unhealthy", http.StatusServiceUnavailable,
+		"a part of the manager does not work", "part")
+	ErrUnresponsive = defineError("unresponsive", http.StatusGatewayTimeout, "does not answer")
 )
 
 // ErrorKind describes the errors that share one code.
@@ -95,7 +97,7 @@ var errorKinds []ErrorKind
 func ErrorKinds() []ErrorKind { return slices.Clone(errorKinds) }
 
 // defineError registers a kind of error, and returns an error of that kind.
-func define(code Code, status int, message i18n.Text, args ...string) *Error {
+func defineError(code Code, status int, message i18n.Text, args ...string) *Error {
 	errorKinds = append(errorKinds, ErrorKind{code, status, message, args})
 	return &Error{Message: message, Code: code}
 }

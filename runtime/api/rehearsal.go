@@ -15,7 +15,7 @@ type Rehearsal struct {
 	Of      int             `json:"of"`      // how many instances there are at the end
 	Steps   []RehearsedStep `json:"steps"`
 	Cuts    int             `json:"cuts"`              // how many steps were tried with each fault
-	Safe    int             `json:"safe"`              // how many of the tried steps end in the same state despite the fault
+	Safe    int             `json:"safe"`              // how many tried steps end unaffected by the fault
 	Unsafe  []UnsafeStep    `json:"unsafe,omitempty"`  // the other tried steps, once for each fault
 	Untried int             `json:"untried,omitempty"` // steps that were not tried because that took too long
 	// Back is how long a rollback takes after the last step. It is 0 if no rollback is possible, or if there is nothing

@@ -95,7 +95,7 @@ func (q OperationRequest) Op() (operation.Op, error) {
 		return nil, i18n.Errorf("give only one of operation, add and execute")
 	case q.Execute != nil:
 		return operation.RunCommand(*q.Execute), nil
-	case hasNull(q.Add.Instance):
+	case hasNilInstance(q.Add.Instance):
 		return nil, i18n.Errorf("add: an instance is missing")
 	}
 
@@ -103,7 +103,9 @@ func (q OperationRequest) Op() (operation.Op, error) {
 }
 
 // hasNilInstance reports whether an instance or any of its descendants is nil.
-func hasNull(i *model.Instance) bool { return i == nil || slices.ContainsFunc(i.Children, hasNull) }
+func hasNilInstance(i *model.Instance) bool {
+	return i == nil || slices.ContainsFunc(i.Children, hasNilInstance)
+}
 
 // Choices are the options that the first deployment of an application fixes. A later request with different choices is
 // refused.

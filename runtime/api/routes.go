@@ -225,10 +225,10 @@ var (
 		"Takes those permissions back, and says whether there were any")
 )
 
-var table []Endpoint
+var routeTable []Endpoint
 
 // Routes returns all routes.
-func Routes() []Endpoint { return slices.Clone(table) }
+func Routes() []Endpoint { return slices.Clone(routeTable) }
 
 // route registers a route in routeTable and returns it. request is the method and the path.
 func route[Q, V any](request string, role Role, traits Traits, summary string) Route[Q, V] {
@@ -238,15 +238,15 @@ func route[Q, V any](request string, role Role, traits Traits, summary string) R
 		e.Response = reflect.TypeFor[string]() // scripts receive a report as a string
 	}
 
-	table = append(table, e)
+	routeTable = append(routeTable, e)
 	return Route[Q, V]{e}
 }
 
 // withMedia sets the media type of a route whose response is a document.
 func withMedia[Q any](media string, r Route[Q, Bytes]) Route[Q, Bytes] {
-	at := slices.Index(table, r.Endpoint)
+	at := slices.Index(routeTable, r.Endpoint)
 	r.Media = media
-	table[at].Media = media
+	routeTable[at].Media = media
 	return r
 }
 

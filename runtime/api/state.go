@@ -51,7 +51,7 @@ type Graph struct {
 
 // Since returns the changes from the earlier view last to v.
 func (v View) Since(last View) StateChange {
-	shared := sameList(v.App.Statuses, last.App.Statuses)
+	shared := isSameSlice(v.App.Statuses, last.App.Statuses)
 	return v.SinceExcept(last, func(int) bool { return shared })
 }
 
@@ -59,7 +59,7 @@ func (v View) Since(last View) StateChange {
 func (v View) SinceExcept(last View, unchanged func(int) bool) (c StateChange) {
 	a := v.App
 	b := last.App
-	if a.Graph != b.Graph || !sameList(a.Instances, b.Instances) || !sameList(a.Recipes, b.Recipes) ||
+	if a.Graph != b.Graph || !isSameSlice(a.Instances, b.Instances) || !isSameSlice(a.Recipes, b.Recipes) ||
 		a.Damaged != b.Damaged || !reflect.DeepEqual(a.Summary, b.Summary) {
 		c.Model = &Model{
 			Name:          a.Name,
@@ -167,4 +167,4 @@ func (v View) With(c StateChange) View {
 
 // isSameSlice reports whether two slices share their memory and length. The manager's snapshots share a slice until its
 // content changes.
-func sameList[T any](a, b []T) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
+func isSameSlice[T any](a, b []T) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }

@@ -48,7 +48,7 @@ func Stream[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q
 			return i18n.Errorf("read the response to %s: %w", route, err)
 		}
 
-		classify(&value)
+		addMissingKinds(&value)
 		return take(value)
 	}
 

@@ -57,11 +57,11 @@ func (c *Client) RunCommand(ctx context.Context, op operation.RunCommand) (run C
 		if name, origin := e.Run(); name == op.Command && origin == status.FromUser.String() {
 			run.ID = e.Op
 			failed = e.Cause != ""
-			return errEnough
+			return errStopReading
 		}
 		return nil
 	})
-	if !errors.Is(err, errEnough) {
+	if !errors.Is(err, errStopReading) {
 		return run, err
 	}
 
@@ -90,19 +90,19 @@ func (c *Client) PastCommands(ctx context.Context, app string, limit, page int) 
 		return r.App != app || (r.Kind != ruleKind && r.Kind != commandKind && r.Kind != instructionKind)
 	})
 	for ; page > 1 && len(all) > 0; page-- {
-		all = all[:startOfLast(all, limit)]
+		all = all[:startOfLastCommands(all, limit)]
 	}
 
-	return all[startOfLast(all, limit):], err
+	return all[startOfLastCommands(all, limit):], err
 }
 
 // startOfLastCommands returns the index at which the records of the last count commands start. The record of a command
 // comes after the records of its instructions.
-func startOfLast(records []api.Record, commands int) int {
+func startOfLastCommands(records []api.Record, count int) int {
 	for i, r := range slices.Backward(records) {
 		if r.Kind == commandKind {
-			commands--
-			if commands < 0 {
+			count--
+			if count < 0 {
 				return i + 1
 			}
 		}

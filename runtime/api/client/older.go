@@ -13,18 +13,18 @@ import (
 // change.
 
 // addMissingKinds fills in, in place, the kinds that the response of an older manager lacks.
-func classify(response any) {
+func addMissingKinds(response any) {
 	switch v := response.(type) {
 	case *api.Plan:
-		classifyPlan(v)
+		addMissingPlanKinds(v)
 	case *api.Preflight:
 		for i, n := range v.Needs {
 			v.Needs[i].Unchecked = n.Unchecked ||
 				n.Problem.String() == "not checked, because its secrets are not read here"
 		}
 	case *api.ApplyPart:
-		classifyPlan(v.Plan)
-		classifyPlan(v.Back)
+		addMissingPlanKinds(v.Plan)
+		addMissingPlanKinds(v.Back)
 		if v.Kind == "" && strings.Contains(v.Text.String(), " is at a gate: ") {
 			v.Kind = api.PartGate
 		}
@@ -32,7 +32,7 @@ func classify(response any) {
 }
 
 // addMissingPlanKinds derives the lines of an older manager's plan from its English texts. p may be nil.
-func classifyPlan(p *api.Plan) {
+func addMissingPlanKinds(p *api.Plan) {
 	if p == nil || p.Lines != nil {
 		return
 	}
@@ -41,11 +41,11 @@ func classifyPlan(p *api.Plan) {
 		l := planline.Line{Kind: kindOf(text), Topic: topicOf(text), Text: i18n.Raw(text)}
 		if l.Topic == planline.Expiry {
 			_, then, _ := strings.Cut(text, "; ")
-			l.RemovedBy = removers[then]
+			l.RemovedBy = removersByText[then]
 		}
 
 		if l.IsStep() {
-			l.Path = strings.TrimSpace(firstPath.FindString(text))
+			l.Path = strings.TrimSpace(firstPathPattern.FindString(text))
 		}
 
 		p.Lines = append(p.Lines, l)
@@ -63,11 +63,11 @@ func classifyPlan(p *api.Plan) {
 }
 
 var (
-	stepNumber = regexp.MustCompile(`^(- |\d+ [ \[])`)
-	firstPath  = regexp.MustCompile(` /[^ ,:;]+`)
+	stepNumberPattern = regexp.MustCompile(`^(- |\d+ [ \[])`)
+	firstPathPattern  = regexp.MustCompile(` /[^ ,:;]+`)
 )
 
-var removers = map[string]planline.Remover{
+var removersByText = map[string]planline.Remover{
 	"then roboconf clean removes them":                                       planline.ByClean,
 	"then their manager removes them":                                        planline.ByManager,
 	"they stay until roboconf destroy, because the environment is protected": planline.ByDestroy,
@@ -75,7 +75,7 @@ var removers = map[string]planline.Remover{
 
 func kindOf(line string) planline.Kind {
 	switch {
-	case stepNumber.MatchString(line):
+	case stepNumberPattern.MatchString(line):
 		return planline.Step
 	case strings.HasPrefix(line, "+ "):
 		return planline.Addition

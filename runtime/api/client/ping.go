@@ -9,15 +9,15 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-const pingEvery = 500 * time.Millisecond
+const pingInterval = 500 * time.Millisecond
 
 // Ping returns api.ErrUnresponsive if the process at a socket does not respond within the timeout; see api.Caller. The
 // ping makes the process execute nothing.
 func Ping(ctx context.Context, socket string) error {
 	ctx, reacted := context.WithCancel(ctx)
 	defer reacted()
-	return watch(ctx, api.Timeout(ctx), func(ctx context.Context) {
-		ping(ctx, socket)
+	return pingUntilUnresponsive(ctx, api.Timeout(ctx), func(ctx context.Context) {
+		pingSocket(ctx, socket)
 		reacted()
 	})
 }
@@ -25,11 +25,11 @@ func Ping(ctx context.Context, socket string) error {
 // pingUntilUnresponsive calls ping repeatedly until ctx is canceled. It returns api.ErrUnresponsive if no ping returns
 // within limit. It counts ticks instead of reading the clock, so that time during which this process is suspended does
 // not count.
-func watch(ctx context.Context, limit time.Duration, ping func(context.Context)) error {
+func pingUntilUnresponsive(ctx context.Context, limit time.Duration, ping func(context.Context)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	tick := time.NewTicker(pingEvery)
+	tick := time.NewTicker(pingInterval)
 	defer tick.Stop()
 
 	var answered chan struct{} // nil between two pings
@@ -43,7 +43,7 @@ func watch(ctx context.Context, limit time.Duration, ping func(context.Context))
 			silent = 0
 
 		case <-tick.C:
-			silent += pingEvery
+			silent += pingInterval
 
 			if answered == nil {
 				done := make(chan struct{})
@@ -61,7 +61,7 @@ func watch(ctx context.Context, limit time.Duration, ping func(context.Context))
 
 // pingSocket returns when the process at a socket reacts in any way, or when ctx is canceled. Every net/http server
 // answers "OPTIONS *" by itself (see Server.DisableGeneralOptionsHandler), so this also works with older versions.
-func ping(ctx context.Context, socket string) {
+func pingSocket(ctx context.Context, socket string) {
 	conn, err := (&net.Dialer{}).DialContext(ctx, "unix", socket)
 	if err != nil {
 		return // a process that exits closes its socket before it finishes its responses

@@ -14,26 +14,26 @@ import (
 // response, then {"end": true}. Such a version may still manage a deployment after roboconf was updated.
 
 // legacyRequestNames maps routes to the requests of those versions that have the same parameters.
-var releasedNames = map[string]string{
+var legacyRequestNames = map[string]string{
 	"GET /v1/status": "status", "GET /v1/logs": "logs", "GET /v1/history": "history", "POST /v1/down": "down",
 }
 
 // legacyLine is one line of a response in that protocol.
-type releasedLine struct {
+type legacyLine struct {
 	Part  json.RawMessage `json:"part,omitempty"`
 	End   bool            `json:"end,omitempty"`
 	Error string          `json:"error,omitempty"`
 }
 
 // sendLegacy sends a request to a manager that uses the protocol before HTTP.
-func callReleased(ctx context.Context, socket string, r Request, take Take) error {
-	do, known := releasedNames[r.String()]
+func sendLegacy(ctx context.Context, socket string, r Request, take Take) error {
+	do, known := legacyRequestNames[r.String()]
 	if !known {
 		return i18n.Errorf("the program that manages the deployment is an older version of roboconf: %w",
 			api.ErrOldManager)
 	}
 
-	conn, err := dial(ctx, socket)
+	conn, err := dialSocket(ctx, socket)
 	if err != nil {
 		return err
 	}
@@ -45,9 +45,9 @@ func callReleased(ctx context.Context, socket string, r Request, take Take) erro
 	}
 
 	in := bufio.NewScanner(conn)
-	in.Buffer(make([]byte, 0, 64<<10), longestLine)
+	in.Buffer(make([]byte, 0, 64<<10), maxLineSize)
 	for in.Scan() {
-		var l releasedLine
+		var l legacyLine
 		switch err := json.Unmarshal(in.Bytes(), &l); {
 		case err != nil:
 			return i18n.Errorf("read the answer: %w", err)

@@ -45,7 +45,7 @@ func (c *Client) Shell(ctx context.Context, q api.ShellRequest, s Streams) (exit
 		switch {
 		case part.Exit != nil:
 			exit = *part.Exit
-			return errEnough
+			return errStopReading
 		case part.Stderr != nil:
 			_, err = s.Err.Write(part.Stderr)
 		default:
@@ -56,7 +56,7 @@ func (c *Client) Shell(ctx context.Context, q api.ShellRequest, s Streams) (exit
 	})
 
 	switch err {
-	case errEnough:
+	case errStopReading:
 		return exit, nil
 	case nil:
 		return 0, api.ErrEnded

@@ -63,7 +63,7 @@ func TCP(l Login) (_ Transport, disconnect func(), err error) {
 	if l.Fingerprint != "" && t.address.Scheme != "https" {
 		return nil, nil, i18n.Errorf("%s has no certificate: use https, or leave the fingerprint out", t.address)
 	} else if l.Fingerprint != "" {
-		t.http.TLSClientConfig, err = pinned(l.Fingerprint)
+		t.http.TLSClientConfig, err = pinnedTLSConfig(l.Fingerprint)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -74,7 +74,7 @@ func TCP(l Login) (_ Transport, disconnect func(), err error) {
 
 // pinnedTLSConfig returns a TLS configuration that accepts only the certificate with the given fingerprint, whoever
 // signed it. The handshake still proves that the server has the key; see the example of tls.Config.VerifyConnection.
-func pinned(fingerprint string) (*tls.Config, error) {
+func pinnedTLSConfig(fingerprint string) (*tls.Config, error) {
 	digits := strings.ReplaceAll(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(fingerprint)), "sha256:"),
 		":", "")
 	want, err := hex.DecodeString(digits)
@@ -100,12 +100,12 @@ type tcpTransport struct {
 
 // send is the Transport. It rewords the errors so that they name the manager's address.
 func (t *tcpTransport) send(ctx context.Context, r Request, take Take) error {
-	err := watched(ctx, t.ping, func(ctx context.Context) error { return send(ctx, t, r, take) })
+	err := runWithPings(ctx, t.ping, func(ctx context.Context) error { return sendHTTP(ctx, t, r, take) })
 	switch {
 	case errors.Is(err, api.ErrUnresponsive):
 		return i18n.Errorf("the manager at %s %w within %s", t.address, err, api.Timeout(ctx))
 	case errors.Is(err, api.ErrEnded):
-		return t.failed("it ended before the response was complete")
+		return t.connectionError("it ended before the response was complete")
 	case errors.Is(err, api.ErrOldManager):
 		return api.ErrOldManager.Errorf("%s does not know %q: its manager is an older version", t.address, r.String())
 	}
@@ -135,7 +135,7 @@ func (t *tcpTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 
 	res, err := t.http.RoundTrip(req)
 	if err != nil {
-		return nil, t.failed(explain(err))
+		return nil, t.connectionError(explainConnectionError(err))
 	}
 	if res.Header.Get(api.HeaderRequest) != "" {
 		return res, nil
@@ -147,15 +147,16 @@ func (t *tcpTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		advice = "try https"
 	}
 
-	return nil, t.failed(i18n.Textf("the answer, status %d, is not that of a manager; %s", res.StatusCode, advice))
+	return nil, t.connectionError(i18n.Textf("the answer, status %d, is not that of a manager; %s",
+		res.StatusCode, advice))
 }
 
-func (t *tcpTransport) failed(reason i18n.Text) error {
+func (t *tcpTransport) connectionError(reason i18n.Text) error {
 	return i18n.Errorf("ask %s: %w: %s", t.address, ErrConnection, reason)
 }
 
 // explainConnectionError says why a request got no response, and what the user can do.
-func explain(err error) i18n.Text {
+func explainConnectionError(err error) i18n.Text {
 	dial, _ := errors.AsType[*net.OpError](err)
 	switch {
 	case errors.As(err, new(x509.UnknownAuthorityError)), errors.As(err, new(x509.HostnameError)):

@@ -102,7 +102,7 @@ func TestASilentPortIsGivenUp(t *testing.T) {
 	defer silent.Close()
 
 	address := "http://" + silent.Listener.Addr().String()
-	err := pingWith(t, Login{Address: address, Token: "t"}, api.Caller{Timeout: pingEvery})
+	err := pingWith(t, Login{Address: address, Token: "t"}, api.Caller{Timeout: pingInterval})
 	if !errors.Is(err, api.ErrUnresponsive) || !strings.Contains(err.Error(), address) {
 		t.Error(err)
 	}

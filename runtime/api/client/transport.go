@@ -35,7 +35,7 @@ type Take func(json.RawMessage) error
 type Transport func(ctx context.Context, r Request, take Take) error
 
 const (
-	longestLine = 64 << 20 // limits the size of one value of a response
+	maxLineSize = 64 << 20 // limits the size of one value of a response
 	dialTimeout = 10 * time.Second
 )
 
@@ -44,29 +44,29 @@ const (
 func Socket(path string) Transport {
 	transport := &http.Transport{
 		DisableKeepAlives: true,
-		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx, path) },
+		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return dialSocket(ctx, path) },
 	}
 
 	return func(ctx context.Context, r Request, take Take) error {
-		err := watched(ctx, func(ctx context.Context) { ping(ctx, path) },
-			func(ctx context.Context) error { return send(ctx, transport, r, take) })
+		err := runWithPings(ctx, func(ctx context.Context) { pingSocket(ctx, path) },
+			func(ctx context.Context) error { return sendHTTP(ctx, transport, r, take) })
 		// net/http has no error type for a response that is not HTTP.
 		if errors.Is(err, api.ErrEnded) && strings.Contains(err.Error(), "malformed HTTP") {
-			return callReleased(ctx, path, r, take)
+			return sendLegacy(ctx, path, r, take)
 		}
 		return err
 	}
 }
 
 // runWithPings calls request, and cancels it with api.ErrUnresponsive if ping does not return within the timeout.
-func watched(ctx context.Context, ping func(context.Context), request func(context.Context) error) error {
+func runWithPings(ctx context.Context, ping func(context.Context), request func(context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	defer cancel(nil)
 
 	if limit := api.Timeout(ctx); limit != api.Never {
-		watching.Go(func() { cancel(watch(ctx, limit, ping)) })
+		watching.Go(func() { cancel(pingUntilUnresponsive(ctx, limit, ping)) })
 	}
 
 	err := request(ctx)
@@ -78,7 +78,7 @@ func watched(ctx context.Context, ping func(context.Context), request func(conte
 }
 
 // dialSocket connects to a unix socket. Its error wraps api.ErrNoManager.
-func dial(ctx context.Context, socket string) (net.Conn, error) {
+func dialSocket(ctx context.Context, socket string) (net.Conn, error) {
 	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "unix", socket)
 	if err != nil {
 		return nil, i18n.Errorf("call the program at %s: %w: %w", socket, api.ErrNoManager, err)
@@ -99,13 +99,13 @@ func Over(conn net.Conn) Transport {
 		return conn, nil
 	}
 
-	return func(ctx context.Context, r Request, take Take) error { return send(ctx, transport, r, take) }
+	return func(ctx context.Context, r Request, take Take) error { return sendHTTP(ctx, transport, r, take) }
 }
 
 // sendHTTP sends a request, and passes the values or the document of the response to take. An unknown route results in
 // api.ErrOldManager.
-func send(ctx context.Context, transport http.RoundTripper, r Request, take Take) error {
-	req, err := r.http(ctx)
+func sendHTTP(ctx context.Context, transport http.RoundTripper, r Request, take Take) error {
+	req, err := r.toHTTP(ctx)
 	if err != nil {
 		return i18n.Errorf("call %s: %w", r.Path, err)
 	}
@@ -123,11 +123,11 @@ func send(ctx context.Context, transport http.RoundTripper, r Request, take Take
 	defer res.Body.Close()
 
 	if r.Media != "" && res.StatusCode == http.StatusOK {
-		err = parts(res.Body, take)
+		err = readDocument(res.Body, take)
 		return cmp.Or(ctx.Err(), err)
 	}
 
-	err = values(res.Body, take)
+	err = readValues(res.Body, take)
 	e, coded := errors.AsType[*api.Error](err)
 	missing := res.StatusCode == http.StatusNotFound || res.StatusCode == http.StatusMethodNotAllowed
 	if missing && (!coded || e.Is(api.ErrRefused) || e.Is(api.ErrNoRoute) || e.Is(api.ErrMethod)) {
@@ -140,7 +140,7 @@ func send(ctx context.Context, transport http.RoundTripper, r Request, take Take
 
 // toHTTP encodes the request. The parameters go into the URL query for a GET and for a request with a stream as its
 // body, and otherwise into the body.
-func (r Request) http(ctx context.Context) (*http.Request, error) {
+func (r Request) toHTTP(ctx context.Context) (*http.Request, error) {
 	text, err := json.Marshal(r.Parameters)
 	if err != nil {
 		return nil, err
@@ -172,9 +172,9 @@ func (r Request) http(ctx context.Context) (*http.Request, error) {
 }
 
 // readValues passes each line of a response to take. If a line is an error, it returns that error.
-func values(body io.Reader, take Take) error {
+func readValues(body io.Reader, take Take) error {
 	in := bufio.NewScanner(body)
-	in.Buffer(make([]byte, 0, 64<<10), longestLine)
+	in.Buffer(make([]byte, 0, 64<<10), maxLineSize)
 	in.Split(func(data []byte, _ bool) (int, []byte, error) { return bufio.ScanLines(data, false) }) // whole lines only
 
 	for in.Scan() {
@@ -202,7 +202,7 @@ func values(body io.Reader, take Take) error {
 }
 
 // readDocument passes a document to take, in parts as they arrive.
-func parts(body io.Reader, take Take) error {
+func readDocument(body io.Reader, take Take) error {
 	for buffer := make([]byte, 64<<10); ; {
 		n, err := body.Read(buffer)
 		if n > 0 {

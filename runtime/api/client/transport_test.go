@@ -20,7 +20,7 @@ import (
 func TestWatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		suspended := time.Now().Add(time.Hour)
-		err := watch(t.Context(), api.DefaultTimeout, func(ctx context.Context) {
+		err := pingUntilUnresponsive(t.Context(), api.DefaultTimeout, func(ctx context.Context) {
 			if !time.Now().Before(suspended) {
 				<-ctx.Done()
 			}
@@ -42,11 +42,11 @@ func TestProgramThatDoesNotReact(t *testing.T) {
 	defer l.Close()
 
 	c := &Client{Transport: Socket(path)}
-	if _, err := c.Status(api.WithTimeout(t.Context(), pingEvery)); !errors.Is(err, api.ErrUnresponsive) {
+	if _, err := c.Status(api.WithTimeout(t.Context(), pingInterval)); !errors.Is(err, api.ErrUnresponsive) {
 		t.Errorf("the call ends with %v", err)
 	}
 
-	if err := Ping(api.WithTimeout(t.Context(), pingEvery), path); !errors.Is(err, api.ErrUnresponsive) {
+	if err := Ping(api.WithTimeout(t.Context(), pingInterval), path); !errors.Is(err, api.ErrUnresponsive) {
 		t.Errorf("the ping ends with %v", err)
 	}
 }
@@ -92,7 +92,7 @@ func TestReleasedServer(t *testing.T) {
 func TestResponseThatIsCutOff(t *testing.T) {
 	body := io.MultiReader(strings.NewReader("1\n2"), iotest.ErrReader(io.ErrUnexpectedEOF))
 	count := 0
-	err := values(body, func(json.RawMessage) error {
+	err := readValues(body, func(json.RawMessage) error {
 		count++
 		return nil
 	})

@@ -14,9 +14,9 @@ import (
 // Tunnel is a loopback port whose connections are forwarded to a manager's console, through the transport of a client.
 // It grants no access by itself, because the manager still requires tokens.
 type Tunnel struct {
-	Address string // the URL of the port
-	work    sync.WaitGroup
-	ended   error
+	Address  string // the URL of the port
+	work     sync.WaitGroup
+	closeErr error
 }
 
 // OpenTunnel opens a tunnel, which lasts until ctx is canceled or the transport fails. It survives restarts of the
@@ -39,14 +39,14 @@ func (c *Client) OpenTunnel(ctx context.Context) (*Tunnel, error) {
 			}
 
 			t.work.Go(func() {
-				err := c.carry(ctx, conn)
+				err := c.forwardConn(ctx, conn)
 				if err != nil && (!errors.As(err, new(*api.Error)) || errors.Is(err, api.ErrNoDeployment)) {
 					end(err)
 				}
 			})
 		}
 
-		t.ended = context.Cause(ctx)
+		t.closeErr = context.Cause(ctx)
 	})
 
 	return t, nil
@@ -55,12 +55,12 @@ func (c *Client) OpenTunnel(ctx context.Context) (*Tunnel, error) {
 // Wait blocks until the tunnel is closed, and returns the reason.
 func (t *Tunnel) Wait() error {
 	t.work.Wait()
-	return t.ended
+	return t.closeErr
 }
 
 // forwardConn forwards one browser connection to the manager. It is never an error when the browser closes the
 // connection.
-func (c *Client) carry(ctx context.Context, conn net.Conn) error {
+func (c *Client) forwardConn(ctx context.Context, conn net.Conn) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 

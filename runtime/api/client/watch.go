@@ -14,7 +14,7 @@ import (
 )
 
 // errStopReading is returned by a callback to cancel a response whose rest the client does not need.
-var errEnough = i18n.Errorf("the client has what it needs")
+var errStopReading = i18n.Errorf("the client has what it needs")
 
 // Events passes the events after a revision to take, until ctx is canceled or the manager stops.
 func (c *Client) Events(ctx context.Context, q api.EventQuery, take func(feed.Event) error) error {
@@ -24,11 +24,11 @@ func (c *Client) Events(ctx context.Context, q api.EventQuery, take func(feed.Ev
 // Watch passes the current view of the application to take, and then each new view, until ctx is canceled or the
 // manager stops.
 func (c *Client) Watch(ctx context.Context, take func(api.View) error) error {
-	return c.watch(api.WithTimeout(ctx, api.Never), take)
+	return c.streamViews(api.WithTimeout(ctx, api.Never), take)
 }
 
 // streamViews implements Watch, with the timeout of the caller in ctx.
-func (c *Client) watch(ctx context.Context, take func(api.View) error) error {
+func (c *Client) streamViews(ctx context.Context, take func(api.View) error) error {
 	var v api.View
 	return Stream(ctx, c, api.GetEvents, api.EventQuery{State: true}, func(u api.Update) error {
 		v = v.After(u)
@@ -41,12 +41,12 @@ func (c *Client) watch(ctx context.Context, take func(api.View) error) error {
 
 // View returns the current view of the application.
 func (c *Client) View(ctx context.Context) (view api.View, err error) {
-	err = c.watch(ctx, func(v api.View) error {
+	err = c.streamViews(ctx, func(v api.View) error {
 		view = v
-		return errEnough
+		return errStopReading
 	})
 
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errStopReading) {
 		err = nil
 	}
 
@@ -57,7 +57,7 @@ const (
 	// agentTimeout is the time within which agents reconnect, plus a margin.
 	agentTimeout = status.Returning + 3*time.Second
 	// hintDelay is how long a user waits before being told the reason.
-	hintAfter = 1500 * time.Millisecond
+	hintDelay = 1500 * time.Millisecond
 )
 
 // AwaitAgents waits until the manager has heard from each agent or has given up on it, so that a plan starts from the
@@ -70,13 +70,13 @@ func (c *Client) AwaitAgents(ctx context.Context, progress func(i18n.Text)) erro
 	hinted := make(chan struct{})
 	err := c.Watch(within, func(v api.View) error {
 		if !slices.ContainsFunc(v.App.Statuses, func(st status.Status) bool { return st.Unknown }) {
-			return errEnough
+			return errStopReading
 		}
 
 		if hint == nil {
 			text := i18n.Textf("waiting for the agents of %s; they connect within %s",
 				strings.Join(v.App.SilentMachines(), ", "), status.Returning)
-			hint = time.AfterFunc(hintAfter, func() {
+			hint = time.AfterFunc(hintDelay, func() {
 				defer close(hinted)
 				progress(text)
 			})
@@ -89,7 +89,7 @@ func (c *Client) AwaitAgents(ctx context.Context, progress func(i18n.Text)) erro
 		<-hinted
 	}
 
-	if errors.Is(err, errEnough) || within.Err() != nil {
+	if errors.Is(err, errStopReading) || within.Err() != nil {
 		return ctx.Err()
 	}
 

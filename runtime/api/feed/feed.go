@@ -85,7 +85,7 @@ func (e Event) Probe() string {
 	return name
 }
 
-func (e *Event) instance() bool { return e.Path != "" }
+func (e *Event) isAboutInstance() bool { return e.Path != "" }
 
 // Ring is the number of events that are kept for subscribers that reconnect (MG-73).
 const Ring = 10_000
@@ -96,7 +96,7 @@ const Burst = 50 * time.Millisecond
 // Feed distributes events to subscribers. It is safe for concurrent use, and none of its methods waits for a
 // subscriber.
 type Feed struct {
-	first uint64
+	firstRev uint64
 
 	mu     sync.Mutex
 	ring   []Event // ring buffer of capacity limit; the oldest event is at start once it is full
@@ -108,16 +108,16 @@ type Feed struct {
 	timers sync.WaitGroup // the timers of the subscriptions that merge events
 }
 
-type subject struct{ app, path string }
+type instanceKey struct{ app, path string }
 
 // New returns a feed without subscribers that keeps the last ring events. last is the highest revision that was ever
 // used; the first event gets the next revision.
 func New(last uint64, ring int) *Feed {
-	return &Feed{first: last, limit: ring, rev: last, subs: map[*Subscription]struct{}{}}
+	return &Feed{firstRev: last, limit: ring, rev: last, subs: map[*Subscription]struct{}{}}
 }
 
 // First returns the revision before the first event.
-func (f *Feed) First() uint64 { return f.first }
+func (f *Feed) First() uint64 { return f.firstRev }
 
 // Publish stores an event and sends it to the subscribers. It assigns the event's revision, and its time unless that is
 // already set.
@@ -144,7 +144,7 @@ func (f *Feed) Publish(e Event) {
 	}
 
 	for s := range f.subs {
-		s.take(e)
+		s.sendOrMerge(e)
 	}
 }
 
@@ -175,15 +175,15 @@ type Subscription struct {
 	feed   *Feed
 	err    error
 
-	merge   time.Duration
-	waiting []Event         // changes of instances that are not sent yet, in order of their revisions
-	of      map[subject]int // the index in waiting of each instance's last change
-	timer   *time.Timer
+	mergeInterval time.Duration
+	waiting       []Event             // changes of instances that are not sent yet, in order of their revisions
+	waitingIndex  map[instanceKey]int // the index in waiting of each instance's last change
+	timer         *time.Timer
 }
 
 // maxPending is the number of events that may wait for a subscriber before it is dropped. The missed events that it
 // gets on subscribing are not counted.
-const pending = 1_000
+const maxPending = 1_000
 
 // Subscribe returns a subscription to the events after the revision since; 0 means from now on. Changes of one instance
 // within the duration merge become one event, from the first state to the last; 0 disables merging. A subscriber that
@@ -192,7 +192,7 @@ func (f *Feed) Subscribe(since uint64, merge time.Duration) *Subscription {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	s := &Subscription{feed: f, From: f.rev, merge: merge, of: map[subject]int{}}
+	s := &Subscription{feed: f, From: f.rev, mergeInterval: merge, waitingIndex: map[instanceKey]int{}}
 	oldest := f.rev - uint64(len(f.ring)) // the revision before the first stored one
 	missed := 0
 	switch {
@@ -204,17 +204,17 @@ func (f *Feed) Subscribe(since uint64, merge time.Duration) *Subscription {
 		missed = int(f.rev - since)
 	}
 
-	s.events = make(chan Event, missed+pending)
+	s.events = make(chan Event, missed+maxPending)
 	s.Events = s.events
 	f.subs[s] = struct{}{}
 
 	for r := f.rev - uint64(missed); r < f.rev; r++ {
-		s.take(f.ring[(f.start+int(r-oldest))%len(f.ring)])
+		s.sendOrMerge(f.ring[(f.start+int(r-oldest))%len(f.ring)])
 	}
 
 	if f.closed {
 		s.flush()
-		f.end(s, ErrClosed)
+		f.endSubscription(s, ErrClosed)
 	}
 
 	return s
@@ -235,7 +235,7 @@ func (s *Subscription) Follow(ctx context.Context, take func(Event) error) error
 		}
 
 		last := s.From
-		err := s.pass(ctx, func(e Event) error {
+		err := s.forwardEvents(ctx, func(e Event) error {
 			last = e.Rev
 			return take(e)
 		})
@@ -243,13 +243,13 @@ func (s *Subscription) Follow(ctx context.Context, take func(Event) error) error
 			return err
 		}
 
-		s = s.feed.Subscribe(last, s.merge)
+		s = s.feed.Subscribe(last, s.mergeInterval)
 	}
 }
 
 // forwardEvents passes events to take until the subscription ends, ctx is canceled or take fails. It then closes the
 // subscription.
-func (s *Subscription) pass(ctx context.Context, take func(Event) error) error {
+func (s *Subscription) forwardEvents(ctx context.Context, take func(Event) error) error {
 	defer s.Close()
 
 	for {
@@ -271,30 +271,30 @@ func (s *Subscription) pass(ctx context.Context, take func(Event) error) error {
 
 // sendOrMerge sends an event to the subscriber, or holds it back to merge it with later changes. The caller must hold
 // the feed's lock.
-func (s *Subscription) take(e Event) {
-	if !e.instance() || e.What != Changed || s.merge <= 0 {
+func (s *Subscription) sendOrMerge(e Event) {
+	if !e.isAboutInstance() || e.What != Changed || s.mergeInterval <= 0 {
 		s.flush() // the event must not overtake others
 		s.send(e)
 		return
 	}
 
-	key := subject{e.App, e.Path}
-	if at, known := s.of[key]; known {
+	key := instanceKey{e.App, e.Path}
+	if at, known := s.waitingIndex[key]; known {
 		e.From = s.waiting[at].From
 		s.waiting[at].Rev = 0 // the earlier change is now part of the later one
 	}
 
-	s.of[key] = len(s.waiting)
+	s.waitingIndex[key] = len(s.waiting)
 	s.waiting = append(s.waiting, e)
 
 	if s.timer == nil {
 		s.feed.timers.Add(1)
-		s.timer = time.AfterFunc(s.merge, s.late)
+		s.timer = time.AfterFunc(s.mergeInterval, s.flushOnTimer)
 	}
 }
 
 // flushOnTimer sends the merged events when the merge interval has passed.
-func (s *Subscription) late() {
+func (s *Subscription) flushOnTimer() {
 	defer s.feed.timers.Done()
 	s.feed.mu.Lock()
 	defer s.feed.mu.Unlock()
@@ -316,7 +316,7 @@ func (s *Subscription) flush() {
 	}
 
 	s.waiting = s.waiting[:0]
-	clear(s.of)
+	clear(s.waitingIndex)
 }
 
 // send queues an event for the subscriber, and drops the subscriber if its queue is full. The caller must hold the
@@ -329,7 +329,7 @@ func (s *Subscription) send(e Event) {
 	select {
 	case s.events <- e:
 	default:
-		s.feed.end(s, ErrSlow)
+		s.feed.endSubscription(s, ErrSlow)
 	}
 }
 
@@ -339,7 +339,7 @@ func (s *Subscription) Close() {
 	defer s.feed.mu.Unlock()
 	s.waiting = nil // nobody reads any more
 	s.flush()
-	s.feed.end(s, nil)
+	s.feed.endSubscription(s, nil)
 }
 
 // Err returns why Events was closed. It returns nil if Close ended the subscription.
@@ -351,7 +351,7 @@ func (s *Subscription) Err() error {
 
 // endSubscription removes a subscription and closes its channel, unless it has already ended. The caller must hold the
 // feed's lock.
-func (f *Feed) end(s *Subscription, cause error) {
+func (f *Feed) endSubscription(s *Subscription, cause error) {
 	if _, on := f.subs[s]; on {
 		delete(f.subs, s)
 		s.err = cause
@@ -366,7 +366,7 @@ func (f *Feed) Close() {
 
 	for s := range f.subs {
 		s.flush()
-		f.end(s, ErrClosed)
+		f.endSubscription(s, ErrClosed)
 	}
 	f.mu.Unlock()
 

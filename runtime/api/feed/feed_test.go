@@ -117,7 +117,7 @@ func TestASlowListenerIsDropped(t *testing.T) { // MG-70, MG-73
 
 	good := f.Subscribe(0, 0)
 	last := uint64(0)
-	for range 3 * pending {
+	for range 3 * maxPending {
 		f.Publish(Event{What: Said})
 		if e := <-good.Events; e.Rev != last+1 {
 			t.Fatalf("revision %d after %d", e.Rev, last)
@@ -130,20 +130,20 @@ func TestASlowListenerIsDropped(t *testing.T) { // MG-70, MG-73
 		n++
 	}
 
-	if n != pending || !errors.Is(slow.Err(), ErrSlow) || good.Err() != nil {
+	if n != maxPending || !errors.Is(slow.Err(), ErrSlow) || good.Err() != nil {
 		t.Errorf("the slow one got %d: %v", n, slow.Err())
 	}
 
 	back := f.Subscribe(uint64(n), 0)
-	if got := len(taken(back)); got != 2*pending {
+	if got := len(taken(back)); got != 2*maxPending {
 		t.Errorf("back again it gets %d", got)
 	}
 }
 
 // A follower that is too slow for a burst gets all of it; one that comes back too late is told.
 func TestFollow(t *testing.T) {
-	f := New(7, 3*pending)
-	for range 3 * pending {
+	f := New(7, 3*maxPending)
+	for range 3 * maxPending {
 		f.Publish(Event{What: Said})
 	}
 
@@ -157,10 +157,10 @@ func TestFollow(t *testing.T) {
 
 		switch n {
 		case 1:
-			for range 2 * pending { // more than may wait, and as many as are kept
+			for range 2 * maxPending { // more than may wait, and as many as are kept
 				f.Publish(Event{What: Said})
 			}
-		case 5 * pending:
+		case 5 * maxPending:
 			return enough
 		}
 

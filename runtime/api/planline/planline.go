@@ -109,9 +109,9 @@ func (l Line) At(path string) Line {
 
 // With returns a copy of the line with a remark appended.
 func (l Line) With(remark i18n.Text) Line {
-	l.Text = i18n.Join(gap, l.Text, remark)
+	l.Text = i18n.Join(columnGap, l.Text, remark)
 	if last := len(l.Columns) - 1; l.Columns[0] != "" {
-		l.Columns[last] = i18n.Join(gap, l.Columns[last], remark)
+		l.Columns[last] = i18n.Join(columnGap, l.Columns[last], remark)
 	}
 	return l
 }
@@ -160,7 +160,7 @@ func Format(lines []Line, translate func(i18n.Text) string) (out []string) {
 }
 
 // columnGap separates columns.
-const gap = "  "
+const columnGap = "  "
 
 // Align returns a copy of lines in which the text of each table row is built from its columns, aligned for the language
 // of translate.
@@ -184,7 +184,7 @@ func Align(lines []Line, translate func(i18n.Text) string) []Line {
 			}
 
 			if widest[c] > 0 {
-				blanks += widest[c] - width(column) + len(gap)
+				blanks += widest[c] - width(column) + len(columnGap)
 			}
 		}
 

@@ -57,14 +57,14 @@ func (r Result) Words() i18n.Text {
 	}
 
 	if r.SlowLink {
-		return i18n.Textf("if a link is slow: %s", r.interruption(cause))
+		return i18n.Textf("if a link is slow: %s", r.describeInterruption(cause))
 	}
 
-	return r.interruption(cause)
+	return r.describeInterruption(cause)
 }
 
 // describeInterruption returns the sentence that says how long and how completely requests fail.
-func (r Result) interruption(cause i18n.Text) i18n.Text {
+func (r Result) describeInterruption(cause i18n.Text) i18n.Text {
 	lasts := fmt.Sprintf("%.0f s", max(r.Seconds, 1))
 	if r.Seconds >= 120 {
 		lasts = fmt.Sprintf("%.0f min", r.Seconds/60)

@@ -44,7 +44,7 @@ type Log struct {
 // Once follow has returned, waits fail with its error.
 func Record(t testing.TB, follow func(ctx context.Context, take func(feed.Event) error) error) *Log {
 	l := &Log{}
-	l.Unexpected = l.unexpected
+	l.Unexpected = l.checkExpected
 
 	var running sync.WaitGroup
 	running.Go(func() {
@@ -68,7 +68,7 @@ func (l *Log) Expect(paths ...string) {
 }
 
 // checkExpected returns an error if an event is a failure that the test does not expect.
-func (l *Log) unexpected(e Event) error {
+func (l *Log) checkExpected(e Event) error {
 	lost := e.To == lifecycle.Problem && e.From != e.To
 	if e.Failure == nil && !lost && e.What != feed.Damaged {
 		return nil

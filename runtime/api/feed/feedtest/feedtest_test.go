@@ -24,7 +24,7 @@ func TestFailuresAreUnexpectedUnlessNamed(t *testing.T) {
 		{feed.Event{Path: "/app1/tomcat", Failure: failure}, false},
 		{feed.Event{Path: "/app10", Failure: failure}, true},
 	} {
-		if err := l.unexpected(Event{c.event}); (err != nil) != c.ends {
+		if err := l.checkExpected(Event{c.event}); (err != nil) != c.ends {
 			t.Errorf("%s: %v", Event{c.event}, err)
 		}
 	}
