@@ -17,8 +17,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// account returns the broker account of one agent. The password is derived from the key, so a repeated creation of
-// the same machine gets the same one. The next machine at the same path gets another one.
+// agentAccount returns the broker account of one agent. The password is derived from seed and the machine's key, so
+// creating the same machine again yields the same password. The next machine at the same path gets a different one.
 func account(seed []byte, key target.Key) bus.Account {
 	sum := hmac.New(sha256.New, seed)
 	sum.Write([]byte(key.Token())) // a hash never fails
@@ -27,7 +27,8 @@ func account(seed []byte, key target.Key) bus.Account {
 	return a
 }
 
-// readSeed reads the secret of a data folder from which passwords are derived. It creates the secret on first use.
+// readOrCreateSeed reads the secret in a data folder from which the agents' passwords are derived. It creates the
+// secret on first use.
 func readSeed(dir string) ([]byte, error) {
 	file := filepath.Join(dir, "seed")
 	text, err := os.ReadFile(file)

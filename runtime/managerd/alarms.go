@@ -17,14 +17,15 @@ import (
 
 const (
 	alarmWebhook = "alarm.webhook"
-	maxSubject   = 100 // characters of an alarm in a subject
+	maxSubject   = 100 // the maximum number of characters of an alarm in a mail subject
 )
 
-// errNoReceiver means that a channel for alarms is not set up.
+// errNoReceiver means that a channel for alarms is not configured.
 var errNoReceiver = i18n.Errorf("alarms are sent nowhere: write alarm.recipients or alarm.webhook into " +
 	preferences.File)
 
-// notify sends alarms beside the event loop, unless an earlier process did.
+// startSendingAlarms sends alarms in the background, unless a previous process has already sent them. It posts the
+// result to the event loop.
 func (m *Manager) notify(ctx context.Context, e manager.Notify) {
 	m.work.Go(func() {
 		done := manager.OutsideDone{App: e.App, ID: e.ID}
@@ -45,7 +46,7 @@ func (m *Manager) notify(ctx context.Context, e manager.Notify) {
 	})
 }
 
-// testAlarm sends a message by each channel that is set up.
+// sendTestAlarm sends a test message through each configured channel.
 func (m *Manager) testAlarm(ctx context.Context, e manager.Outside) error {
 	var results []error
 	for _, channel := range automation.Channels {
@@ -62,7 +63,7 @@ func (m *Manager) testAlarm(ctx context.Context, e manager.Outside) error {
 	return errors.Join(results...)
 }
 
-// SendAlarm sends an alarm that the state machine does not know, by each channel that is set up.
+// SendAlarm sends an alarm that does not come from the state machine, through each configured channel.
 func (m *Manager) SendAlarm(ctx context.Context, app, id string, text i18n.Text) (failed error) {
 	for _, channel := range automation.Channels {
 		e := manager.Notify{ID: id, App: app, Channel: channel, Alarms: []string{text.String()}}
@@ -73,6 +74,8 @@ func (m *Manager) SendAlarm(ctx context.Context, app, id string, text i18n.Text)
 	return failed
 }
 
+// sendAlarms sends alarms through the one channel that e names, e-mail or webhook. It returns errNoReceiver if the
+// application's preferences do not configure that channel.
 func (m *Manager) sendAlarms(ctx context.Context, e manager.Notify) error {
 	if m.cfg.Folder == nil || m.cfg.Folder(e.App) == "" {
 		return errNoReceiver

@@ -5,24 +5,25 @@ import (
 	"time"
 )
 
-// backlogTime is how long after the first connection the broker may still deliver what waited for the manager.
+// backlogWindow is how long after the first connection the broker may still deliver messages that were queued before
+// the manager started.
 const backlogTime = 5 * time.Second
 
-// backlog recognises heartbeats that waited in the queue while no manager ran, because their agent may have ended
-// since.
+// backlog recognises heartbeats that were queued while no manager was running. They prove nothing, because their agent
+// may have exited since.
 type backlog struct {
-	opened time.Time // with the precision of the times of messages
+	opened time.Time // when the manager started, with the precision of message timestamps
 	end    atomic.Pointer[time.Time]
 }
 
-// connected records a connection to the broker.
+// recordConnection records a connection to the broker. The first connection starts the backlogWindow.
 func (b *backlog) connected(now time.Time) {
 	end := now.Add(backlogTime)
 	b.end.CompareAndSwap(nil, &end)
 }
 
-// has reports whether a message belongs to the backlog. sent is from the clock of another machine, which may be hours
-// behind, so it only counts while a backlog can arrive.
+// contains reports whether a message that was sent at the given time belongs to the backlog. sent comes from the clock
+// of another machine, which may be hours behind, so it is only trusted while a backlog can still arrive.
 func (b *backlog) has(sent, now time.Time) bool {
 	end := b.end.Load()
 	return sent.Before(b.opened) && (end == nil || now.Before(*end))

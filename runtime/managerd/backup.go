@@ -8,10 +8,10 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// CopyStore writes the database as it is after some step to a folder. The manager goes on meanwhile.
+// CopyStore writes a consistent copy of the database to a folder. The manager keeps running meanwhile.
 func (m *Manager) CopyStore(dir string) error { return m.store.Copy(dir) }
 
-// AdmitAgents creates the accounts of all machines, for a broker that does not have them.
+// AdmitAgents creates the broker accounts of all deployed machines, for a broker that does not have them.
 func (m *Manager) AdmitAgents(ctx context.Context) (err error) {
 	for _, app := range m.Apps() {
 		for _, st := range app.Statuses {
@@ -25,5 +25,5 @@ func (m *Manager) AdmitAgents(ctx context.Context) (err error) {
 	return err
 }
 
-// TakeoverRecord is the kind of the records of a manager.TakeoverNote in the history.
+// TakeoverRecord is the kind of history record that is written for a manager.TakeoverNote.
 const TakeoverRecord = "restore"

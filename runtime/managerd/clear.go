@@ -16,14 +16,15 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// How long nothing may change while the instances of a machine are undeployed before its end.
+// These timeouts limit how long nothing may change while the instances of a machine are undeployed before its
+// termination.
 const (
-	answerTimeout = manager.Returning // while no recipe runs; the agent may be connecting again
+	answerTimeout = manager.Returning // while no recipe is running; the agent may be reconnecting
 	recipeTimeout = 5 * time.Minute
 )
 
-// clearHost stops and undeploys the instances of a machine before it is terminated, if its host outlives it (LC-82).
-// What cannot be done is reported, and does not prevent the termination.
+// clearHost stops and undeploys the instances of a machine before the machine is terminated, if its host outlives it
+// (LC-82). Failures are reported, but do not prevent the termination.
 func (m *Manager) clearHost(ctx context.Context, machine manager.Machine, handler target.Handler, spec target.Spec) {
 	if m.cfg.HostStays == nil || !m.cfg.HostStays(spec.Properties) {
 		return
@@ -66,11 +67,12 @@ func (m *Manager) clearHost(ctx context.Context, machine manager.Machine, handle
 	m.feed.Publish(feed.Event{What: feed.Said, App: machine.App, Text: text})
 }
 
-// undeploySoftware resets the agent of a machine, and waits until each instance is undeployed or has failed to.
+// undeploySoftware resets the agent of a machine, and waits until each instance is either undeployed or has failed to
+// undeploy.
 func (m *Manager) undeploySoftware(ctx context.Context, machine manager.Machine) error {
 	app, _ := m.App(machine.App)
 	left := deployedOn(app, machine.Path)
-	toUndeploy := func(st manager.Status) bool { // children go before their parent, or fail with it
+	toUndeploy := func(st manager.Status) bool { // children are undeployed before their parent, or fail with it
 		return model.Parent(st.Path) == machine.Path && !undeployFailed(st)
 	}
 	if !slices.ContainsFunc(left, toUndeploy) {
@@ -108,7 +110,7 @@ func (m *Manager) undeploySoftware(ctx context.Context, machine manager.Machine)
 	return nil
 }
 
-// deployedOn returns the deployed software on a machine. The machines inside it have ended before.
+// deployedOn returns the deployed software instances on a machine. Nested machines have already been terminated.
 func deployedOn(app App, machine string) (list []manager.Status) {
 	for _, st := range app.Statuses {
 		if !st.Machine && st.State != lifecycle.NotDeployed && strings.HasPrefix(st.Path, machine+"/") {
@@ -118,7 +120,7 @@ func deployedOn(app App, machine string) (list []manager.Status) {
 	return list
 }
 
-// undeployFailed reports whether the undeploy recipe of an instance has ended with a failure. It is not repeated.
+// undeployFailed reports whether the undeploy recipe of an instance has failed. Such a recipe is not retried.
 func undeployFailed(st manager.Status) bool {
 	return !st.State.Transitive() && st.Failure != nil && st.Failure.Operation == lifecycle.Undeploy.String()
 }

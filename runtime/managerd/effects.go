@@ -17,7 +17,7 @@ import (
 // effectHandler executes the effects of the state machine. The event loop calls it.
 type effectHandler struct{ m *Manager }
 
-// Record writes the steps to the journal, publishes the new state, then acknowledges the messages that the steps
+// Record writes the steps to the journal, publishes the new state, and then acknowledges the messages that the steps
 // handled (MS-74). The journal comes first so that no acknowledged message is lost.
 func (h effectHandler) Record(steps []eventloop.Step) error {
 	m := h.m
@@ -45,7 +45,8 @@ func (h effectHandler) Record(steps []eventloop.Step) error {
 	return nil
 }
 
-// commit changes the history, the snapshots and the feed together, see Snapshot.
+// commitSteps stores the steps, updates the snapshots and publishes the feed events under one lock, so that the three
+// always agree; see Snapshot.
 func (m *Manager) commit(steps []eventloop.Step) error {
 	m.committing.Lock()
 	defer m.committing.Unlock()
@@ -65,7 +66,8 @@ func (m *Manager) commit(steps []eventloop.Step) error {
 	return nil
 }
 
-// Do executes one effect, or passes it to the part that does. Record has published the notifications.
+// Do executes one effect, or hands it to the component that executes it. Notifications are not handled here, because
+// Record has already published them.
 func (h effectHandler) Do(ctx context.Context, e fsm.Effect) {
 	m := h.m
 	switch e := e.(type) {
@@ -95,7 +97,7 @@ func (h effectHandler) Do(ctx context.Context, e fsm.Effect) {
 }
 
 // publish sends a message over the bus. If the outbox is full, the message goes back to the state machine as
-// undeliverable; it is stored there and sent later (LC-83).
+// undeliverable, which stores it and sends it later (LC-83).
 func (m *Manager) publish(p fsm.Publish) {
 	err := m.publishOnBus(p)
 	var cannot *message.Error
@@ -110,7 +112,7 @@ func (m *Manager) publish(p fsm.Publish) {
 	}
 }
 
-// answer returns the result of an operation to the caller of Do.
+// deliverAnswer passes the result of an operation to the caller of Do that waits for it.
 func (m *Manager) answer(a manager.Answer) {
 	m.mu.Lock()
 	waits := m.answers[a.ID]
@@ -122,7 +124,8 @@ func (m *Manager) answer(a manager.Answer) {
 	}
 }
 
-// supply reads the files that an agent requested, outside the event loop, and posts them in chunks (MS-65).
+// startSupplyingFiles reads the files that an agent requested in the background, and posts them to the event loop in
+// chunks (MS-65).
 func (m *Manager) supply(ctx context.Context, s manager.Supply) {
 	m.work.Go(func() {
 		for _, digest := range s.Items {
@@ -143,7 +146,7 @@ func (m *Manager) supply(ctx context.Context, s manager.Supply) {
 	})
 }
 
-// send posts a file in chunks.
+// postFileChunks posts the requested range of one file to the event loop, in chunks.
 func (m *Manager) send(s manager.Supply, digest string) error {
 	for offset := s.Offset; ; {
 		piece, total, err := m.store.Blob(digest, offset, message.MaxChunk)
@@ -168,7 +171,8 @@ func (m *Manager) send(s manager.Supply, digest string) error {
 	}
 }
 
-// drop deletes the broker objects of a deleted application, if the broker can be reached. Close waits for it.
+// deleteBrokerObjects deletes the broker objects of a deleted application in the background, if the broker can be
+// reached. Close waits for this.
 func (m *Manager) drop(ctx context.Context, app string) {
 	limit := queueLimit
 	if m.away() {
@@ -184,7 +188,8 @@ func (m *Manager) drop(ctx context.Context, app string) {
 	})
 }
 
-// notice forwards notifications to users and subscribers (MG-70).
+// publishNotification forwards an effect that is a notification to the feed, the log or Config.Output (MG-70). It
+// ignores other effects.
 func (m *Manager) notice(e fsm.Effect) {
 	switch e := e.(type) {
 	case manager.Changed:
@@ -236,7 +241,8 @@ func (m *Manager) notice(e fsm.Effect) {
 		})
 
 	case manager.RolloutChanged:
-		if e.Rollout.State == manager.RolloutAborted { // the way back replaces this state before clients can read it
+		// An abort needs its own event, because the rollback replaces this state before clients can read it.
+		if e.Rollout.State == manager.RolloutAborted {
 			m.feed.Publish(feed.Event{
 				What:  feed.Aborted,
 				App:   e.App,
@@ -276,6 +282,7 @@ func (m *Manager) notice(e fsm.Effect) {
 	}
 }
 
+// feedKindOf returns the kind of feed event for a change of an instance.
 func whatOf(e manager.Changed) feed.What {
 	switch {
 	case e.Created:
@@ -286,19 +293,23 @@ func whatOf(e manager.Changed) feed.What {
 	return feed.Changed
 }
 
-// listener turns the callbacks of the bus into events of the state machine.
+// busListener converts the callbacks of the bus into events for the state machine.
 type listener struct{ m *Manager }
 
+// Connected tells the state machine that the broker is connected.
 func (l listener) Connected() {
 	l.m.backlog.connected(l.m.cfg.Now())
 	l.m.loop.Post(fsm.Connected{})
 }
 
+// Lost tells the state machine that the connection to the broker was lost.
 func (l listener) Lost(reason error) {
 	l.m.log.Warn("the connection to the broker was lost", "error", reason)
 	l.m.loop.Post(fsm.Lost{Reason: i18n.FromError(reason).String()})
 }
 
+// Delivered posts a received message to the state machine; it is acknowledged once its step is stored. Usage reports
+// and requests for secrets bypass the state machine, and stale heartbeats are dropped.
 func (l listener) Delivered(d bus.Delivery) {
 	m := l.m
 	if m.usage.take(d.Msg) {
@@ -315,7 +326,8 @@ func (l listener) Delivered(d bus.Delivery) {
 		return
 	}
 
-	// An agent that asks for its model has no states to confirm, and should not wait for its next heartbeat.
+	// Stale heartbeats are dropped, except from an agent that asks for its model. Such an agent has no states to
+	// confirm, and should not have to wait for its next heartbeat.
 	beat, ok := d.Msg.Body.(*message.AgentHeartbeat)
 	if ok && !beat.ModelRequired && m.backlog.has(d.Msg.Time, m.cfg.Now()) {
 		d.Ack()
@@ -329,14 +341,18 @@ func (l listener) Delivered(d bus.Delivery) {
 	m.loop.Post(fsm.Delivered{Msg: d.Msg})
 }
 
+// Confirmed does nothing, because the state machine does not track confirmations.
 func (l listener) Confirmed(*message.Envelope) {}
 
+// Returned gives an undeliverable message back to the state machine, unless it is a secret or transient.
 func (l listener) Returned(to message.Target, msg *message.Envelope) {
-	if _, secret := msg.Body.(*message.SecretGive); !secret && !message.Transient(msg.Body) { // those are asked again
+	// those are requested again
+	if _, secret := msg.Body.(*message.SecretGive); !secret && !message.Transient(msg.Body) {
 		l.m.loop.Post(fsm.Returned{To: to, Msg: msg})
 	}
 }
 
+// Blocked reports that the broker has stopped accepting messages or, if reason is "", that it accepts them again.
 func (l listener) Blocked(reason string) {
 	if reason != "" {
 		l.m.log.Warn("the broker accepts no messages", "reason", reason)
@@ -352,6 +368,7 @@ func blockedWords(reason string) i18n.Text {
 	return i18n.Textf("the broker accepts no messages at the moment: %s", reason)
 }
 
+// Failed logs and publishes that the broker has refused the manager.
 func (l listener) Failed(err error) {
 	l.m.log.Error("the broker refuses the manager", "error", err)
 	l.m.feed.Publish(feed.Event{What: feed.Said, Text: i18n.Textf("the broker refuses the manager: %s",

@@ -12,9 +12,9 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// gather repeats the switch until all agents use the new broker, as Other.Patient requires. Agents that were
-// unreachable are informed when they send heartbeats again; agents whose machine is gone are skipped. Closing the
-// manager ends it.
+// switchRemainingAgents repeats the broker switch until all agents use the new broker, as Other.Patient requires.
+// Agents that were unreachable are informed once they send heartbeats again, and agents whose machine is gone are
+// skipped. It returns early if the manager is closed.
 func (m *Manager) gather(ctx context.Context, to Other, list, missed []machine) {
 	moved := map[target.Key]bool{}
 	for said := ""; ; {
@@ -57,6 +57,7 @@ func (m *Manager) gather(ctx context.Context, to Other, list, missed []machine) 
 	}
 }
 
+// isStopped reports whether the event loop has stopped.
 func (m *Manager) stopped() bool {
 	select {
 	case <-m.ended:
@@ -66,11 +67,11 @@ func (m *Manager) stopped() bool {
 	}
 }
 
-// pause is the delay before an agent that could not switch is asked again.
+// switchRetryDelay is the delay before an agent that could not switch is asked again.
 const pause = time.Second
 
-// behind returns the machines whose agents did not connect to the new broker yet: those with a running agent and
-// those without. changed is closed when the result may have changed.
+// unswitchedMachines returns the machines whose agents have not yet connected to the new broker, split into machines
+// with a running agent and machines without one. changed is closed when the result may have changed.
 func (m *Manager) behind(moved map[target.Key]bool) (changed <-chan struct{}, speak, away []machine) {
 	m.mu.Lock()
 	changed = m.changed
@@ -92,6 +93,7 @@ func (m *Manager) behind(moved map[target.Key]bool) (changed <-chan struct{}, sp
 	return changed, speak, away
 }
 
+// machineNames returns a sorted, comma-separated list of the machines, for messages.
 func named(list []machine) string {
 	names := make([]string, len(list))
 	for i, x := range list {

@@ -2,10 +2,11 @@ package managerd
 
 import "context"
 
-// barrier is an event that the state machine ignores. It is closed when the events before it are stored and shown.
+// syncEvent is an event that the state machine ignores. The channel is closed once all earlier events are stored and
+// visible in the snapshots.
 type barrier chan struct{}
 
-// Sync waits until the event loop has handled all that was posted to it. It writes nothing.
+// Sync waits until the event loop has handled all events that were posted before the call. It writes nothing.
 func (m *Manager) Sync(ctx context.Context) error {
 	passed := make(barrier)
 	m.loop.Post(passed)
@@ -19,8 +20,8 @@ func (m *Manager) Sync(ctx context.Context) error {
 	}
 }
 
-// Queued returns how many events wait for the event loop.
+// Queued returns the number of events that wait for the event loop.
 func (m *Manager) Queued() int { return m.loop.Waiting() }
 
-// StoreSize returns the size of the database in bytes, or why the next manager could not read it.
+// StoreSize returns the size of the database in bytes, or an error if the next manager would be unable to read it.
 func (m *Manager) StoreSize() (int64, error) { return m.store.Size() }

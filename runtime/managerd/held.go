@@ -11,14 +11,14 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// heldMessages delays the messages that wait for Config.BeforeStop or Config.BeforeStart. Later messages to the same
-// agent wait behind them. They are not stored, because the next manager repeats open requests.
+// heldMessages delays messages until Config.BeforeStop or Config.BeforeStart has returned. Later messages to the same
+// agent queue up behind them. Held messages are not stored, because the next manager repeats open requests.
 type heldMessages struct {
 	mu     sync.Mutex
 	queues map[message.Target][]fsm.Publish
 }
 
-// stoppedBy returns the path of the instance whose process a message ends; "" for none.
+// pathStoppedBy returns the path of the instance whose process a message stops, or "" if it stops none.
 func stoppedBy(body message.Body) string {
 	switch b := body.(type) {
 	case *message.InstanceRequest:
@@ -34,7 +34,7 @@ func stoppedBy(body message.Body) string {
 	return ""
 }
 
-// startedBy returns the path of the instance that a message starts; "" for none.
+// pathStartedBy returns the path of the instance that a message starts, or "" if it starts none.
 func startedBy(body message.Body) string {
 	request, isRequest := body.(*message.InstanceRequest)
 	if !isRequest || request.Status != lifecycle.DeployedStarted || request.DryRun {
@@ -44,8 +44,8 @@ func startedBy(body message.Body) string {
 	return request.Path
 }
 
-// hold keeps a message that needs a hook, or follows one that does. If it is the first one for its agent, the caller
-// must start release.
+// hold queues a message if it needs a hook, or if earlier messages to the same agent are still held. If first is true,
+// the message has started a new queue, and the caller must call release for it.
 func (h *heldMessages) hold(p fsm.Publish, needsHook bool) (held, first bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -63,7 +63,7 @@ func (h *heldMessages) hold(p fsm.Publish, needsHook bool) (held, first bool) {
 	return true, queue == nil
 }
 
-// release passes the messages for an agent to send, in their order.
+// release passes the held messages for an agent to send, in order, including messages that are added meanwhile.
 func (h *heldMessages) release(to message.Target, send func(fsm.Publish)) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -78,7 +78,8 @@ func (h *heldMessages) release(to message.Target, send func(fsm.Publish)) {
 	delete(h.queues, to)
 }
 
-// publishInTurn publishes a message, after its hook if it needs one.
+// publishInOrder publishes a message immediately or, if it or an earlier message to the same agent needs a hook, in the
+// background after that hook.
 func (m *Manager) publishInTurn(ctx context.Context, p fsm.Publish) {
 	held, first := m.held.hold(p, m.needsStopHook(p) || m.needsStartHook(p))
 	if !held {
@@ -98,7 +99,8 @@ func (m *Manager) needsStartHook(p fsm.Publish) bool {
 	return m.cfg.BeforeStart != nil && startedBy(p.Msg.Body) != ""
 }
 
-// publishAfterHook calls the hook of a message, then publishes the message unless the hook refuses it.
+// publishAfterHook calls the hook that a message needs, if any, and then publishes the message unless the hook refuses
+// it.
 func (m *Manager) publishAfterHook(ctx context.Context, p fsm.Publish) {
 	var refusal error
 	switch {
@@ -109,7 +111,7 @@ func (m *Manager) publishAfterHook(ctx context.Context, p fsm.Publish) {
 	}
 
 	switch {
-	case ctx.Err() != nil: // the next manager repeats it
+	case ctx.Err() != nil: // the next manager repeats the request
 	case refusal != nil:
 		m.loop.Post(manager.StartRefused(p, i18n.FromError(refusal)))
 	default:

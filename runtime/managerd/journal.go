@@ -19,22 +19,23 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// journal stores the state of the state machine. Each step that saves is stored before its effects are executed.
-// Snapshots replace old steps from time to time.
+// journal persists the state machine. Each step that changes the state is stored before its effects are executed. From
+// time to time, a snapshot replaces the old steps.
 type journal struct {
 	*store.Store
 	state *manager.Manager // used by the event loop only
 	log   *slog.Logger
 
 	compacting sync.WaitGroup
-	busy       chan struct{} // holds one value while a snapshot is written
+	busy       chan struct{} // holds one value while a snapshot is being written
 	lost       bool          // a step could not be stored, so no later state may be stored either
 
-	die func(after bool) error // tests use it to end the process before or after steps are stored; nil otherwise
+	// crashHook lets tests simulate a crash before or after steps are stored. It is nil otherwise.
+	die func(after bool) error
 }
 
-// openJournal restores the state machine of an earlier process, with the event that lets it continue; the event is
-// nil for a new one.
+// openJournal opens the store and restores the state machine of the previous process. It also returns the event that
+// makes the state machine resume, or nil if the store is new.
 func openJournal(c Config) (*journal, fsm.Event, error) {
 	s, err := store.Open(c.Dir, store.Options{Log: c.Log})
 	if err != nil {
@@ -65,13 +66,15 @@ func openJournal(c Config) (*journal, fsm.Event, error) {
 	}
 
 	for _, step := range loaded.Steps {
-		j.state.Step(step.At.Local(), step.Event) // in the zone of the first time, which jobs may depend on
+		// The original time zone is used, because jobs may depend on it.
+		j.state.Step(step.At.Local(), step.Event)
 	}
 
 	return j, j.state.Restored(), nil
 }
 
-// record stores the steps that save, in order. The event loop calls it.
+// recordSteps stores the steps that changed the state, in order, and starts a compaction if one is due. The event loop
+// calls it.
 func (j *journal) record(steps []eventloop.Step) error {
 	var keep []store.Step
 	for _, s := range steps {
@@ -100,6 +103,7 @@ func (j *journal) record(steps []eventloop.Step) error {
 	return nil
 }
 
+// appendSteps appends steps to the store, and calls crashHook before and after if it is set.
 func (j *journal) append(keep []store.Step) error {
 	if j.die != nil {
 		if err := j.die(false); err != nil {
@@ -114,7 +118,7 @@ func (j *journal) append(keep []store.Step) error {
 	return j.die(true)
 }
 
-// compact writes a snapshot in the background, one at a time.
+// startCompaction writes a snapshot in the background, unless one is already being written.
 func (j *journal) compact() {
 	select {
 	case j.busy <- struct{}{}:
@@ -132,7 +136,8 @@ func (j *journal) compact() {
 	})
 }
 
-// close writes a last snapshot. It must be called after the event loop has ended.
+// close writes a last snapshot, unless a step was lost, and closes the store. It must be called after the event loop
+// has stopped.
 func (j *journal) close() error {
 	j.compacting.Wait()
 	if j.lost {
@@ -141,7 +146,8 @@ func (j *journal) close() error {
 	return errors.Join(j.Compact(j.state.Journal(), j.Mark()), j.Close())
 }
 
-// changeKind returns the kind of the record of a change. A restart for changed imports changes no state.
+// changeKind returns the kind of history record for a change. A restart for changed imports has its own kind, because
+// it changes no state.
 func changeKind(e manager.Changed) string {
 	if e.Why.Kind == message.WhyRestarting {
 		return "restart"
@@ -149,7 +155,7 @@ func changeKind(e manager.Changed) string {
 	return "change"
 }
 
-// records collects those of one step.
+// recordList collects the history records of one step.
 type records struct {
 	at   time.Time
 	list []store.Record
@@ -166,7 +172,7 @@ func (h *records) addOperation(app, id string, op manager.Op) *store.Record {
 	return r
 }
 
-// history returns the records of a step that users can read later.
+// historyRecords returns the records that describe a step in the history that users read.
 func history(s eventloop.Step) []store.Record {
 	h := &records{at: s.At}
 	add := h.add
@@ -242,7 +248,8 @@ func history(s eventloop.Step) []store.Record {
 	return h.list
 }
 
-// whollyRefused reports whether a step executes nothing of an operation. A bulk operation goes on after an error.
+// isWhollyRefused reports whether a step executed nothing of an operation. A bulk operation continues after an error,
+// so it is only wholly refused if its instance does not exist.
 func whollyRefused(do manager.Do, s eventloop.Step) bool {
 	for _, e := range s.Effects {
 		if a, ok := e.(manager.Answer); ok && a.ID == do.ID && len(a.Errors) > 0 {
@@ -257,6 +264,7 @@ func whollyRefused(do manager.Do, s eventloop.Step) bool {
 	return false
 }
 
+// changeText returns the reason for a change, followed by its failure if that adds information.
 func changeWords(e manager.Changed) i18n.Text {
 	if e.Failure == nil || e.Failure.Message == e.Reason().String() {
 		return e.Reason()
@@ -264,6 +272,7 @@ func changeWords(e manager.Changed) i18n.Text {
 	return i18n.Textf("%s; %s: %s", e.Reason(), e.Failure.Operation, e.Failure.Reason())
 }
 
+// changeVerb returns the verb for an instance that was added or removed, and "" for any other change.
 func changeVerb(e manager.Changed) status.Verb {
 	switch {
 	case e.Renamed:
@@ -276,8 +285,9 @@ func changeVerb(e manager.Changed) status.Verb {
 	return ""
 }
 
+// refusedAction returns the action that an error refuses, with the reason.
 func refusedAction(err error) status.Action {
-	refusal, ok := err.(*manager.RequestError) // not a wrapped one, because the text around it would be lost
+	refusal, ok := err.(*manager.RequestError) // a wrapped error would lose the text around it
 	if !ok {
 		return status.Action{Verb: status.VerbOther}
 	}
@@ -287,7 +297,8 @@ func refusedAction(err error) status.Action {
 	return action
 }
 
-// describe returns an operation without its content, because files, graphs and properties may contain secrets.
+// describeOperation returns the text and the action that stand for an operation in the history. They omit its content,
+// because files, graphs and properties may contain secrets.
 func describe(op manager.Op) (i18n.Text, status.Action) {
 	switch op := op.(type) {
 	case manager.Request:
@@ -319,7 +330,7 @@ func describe(op manager.Op) (i18n.Text, status.Action) {
 	return i18n.Raw(name), status.Action{Verb: status.VerbInternal}
 }
 
-// otherWords describes the operations that have no verb of their own; "" for internal ones.
+// otherOperationText describes the operations that have no verb of their own. It returns "" for internal operations.
 func otherWords(op manager.Op) i18n.Text {
 	switch op := op.(type) {
 	case manager.Replicate:
@@ -351,7 +362,7 @@ func otherWords(op manager.Op) i18n.Text {
 	return ""
 }
 
-// Peek returns the applications stored in a folder while no manager runs there. It changes nothing.
+// Peek returns the applications that are stored in a folder in which no manager is running. It changes nothing.
 func Peek(dir string, log *slog.Logger) ([]App, error) {
 	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
 		return nil, nil

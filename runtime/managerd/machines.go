@@ -23,27 +23,27 @@ import (
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
-// Time limits that target.Limits does not contain.
+// These time limits complement target.Limits.
 const (
-	queryTimeout = 30 * time.Second       // one query of a machine
+	queryTimeout = 30 * time.Second       // for one query of a machine
 	queryPause   = time.Second            // before the second query of a machine whose agent is silent
 	bootPause    = 5 * time.Second        // before the first query of a new machine whose agent is silent
-	longestPause = 30 * time.Second       // maximum before later queries
+	longestPause = 30 * time.Second       // the maximum delay before later queries
 	accountLimit = 90 * time.Second       // to create a broker account; RabbitMQ may still be starting
 	accountPause = 100 * time.Millisecond // before the first retry; it doubles
 	queueLimit   = 10 * time.Second       // to delete the queue of an agent that is gone
 )
 
 // machineWorkers creates, terminates and queries machines outside the event loop. The number of parallel jobs is
-// limited, with one job at a time for each machine (LC-134, LC-135, D-29). Results are posted as events.
+// limited, and each machine has one job at a time (LC-134, LC-135, D-29). The results are posted as events.
 type machineWorkers struct {
 	domain  string
 	targets *target.Registry
-	broker  brokerAccess // guarded by mu: a switch replaces it
+	broker  brokerAccess // guarded by mu, because a broker switch replaces it
 	route   func(target.Key, bus.Settings) (bus.Settings, error)
 	agent   func(app string) map[string]string // nil for no settings
 	invite  func(target.Key) (string, error)   // see Config
-	seed    []byte                             // to derive passwords from
+	seed    []byte                             // the secret from which passwords are derived
 	secret  func(app, name string) (string, error)
 	permit  func(m manager.Machine) (map[string]string, error) // see Config; nil permits everything
 	origin  func(m manager.Machine) target.Origin              // see Config; nil for none
@@ -55,9 +55,9 @@ type machineWorkers struct {
 	failing func() bool                                        // reports whether the broker cannot be reached
 	silent  func(m manager.Machine) bool                       // reports whether the heartbeats of a machine are awaited
 
-	properties func(target.Key) map[string]string // returns those that the handler of a machine gets
+	properties func(target.Key) map[string]string // returns the properties that a machine's handler gets
 
-	clearHost func(ctx context.Context, m manager.Machine, handler target.Handler, spec target.Spec) // nil for nothing
+	clearHost func(ctx context.Context, m manager.Machine, handler target.Handler, spec target.Spec) // may be nil
 
 	console func(context.Context, target.Spec) (string, error) // see Config
 	seen    sightings
@@ -71,9 +71,9 @@ type machineWorkers struct {
 	jobs   map[target.Key]*job
 }
 
-// job is the current work for one machine.
+// machineJob is the current work for one machine.
 type job struct {
-	ends   bool // it terminates the machine
+	ends   bool // the job terminates the machine
 	cancel context.CancelCauseFunc
 	done   chan struct{}
 }
@@ -82,8 +82,8 @@ func (w *machineWorkers) key(m manager.Machine) target.Key {
 	return target.Key{Domain: w.domain, App: m.App, Scope: m.Path, Gen: m.Gen}
 }
 
-// start runs do in the background, after the current job of the same machine. If the machine is to be terminated, the
-// current job is cancelled first (TG-34).
+// startJob runs do in the background, after the current job of the same machine has finished. A job that terminates the
+// machine first cancels the current job (TG-34).
 func (w *machineWorkers) start(ctx context.Context, m manager.Machine, ends bool, do func(ctx context.Context)) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	next := &job{ends: ends, cancel: cancel, done: make(chan struct{})}
@@ -112,7 +112,7 @@ func (w *machineWorkers) start(ctx context.Context, m manager.Machine, ends bool
 		}()
 
 		if before != nil {
-			<-before.done // it was cancelled, or ends within target.Limits
+			<-before.done // that job was cancelled, or finishes within target.Limits
 		}
 
 		room := w.making
@@ -132,11 +132,12 @@ func (w *machineWorkers) start(ctx context.Context, m manager.Machine, ends bool
 	})
 }
 
-// errGivenUp cancels a creation. The manager gets an event because it will not request this machine again.
+// errGivenUp is the cause with which a creation is cancelled for good. The state machine gets an event then, because it
+// will not request this machine again.
 var errGivenUp = i18n.Errorf("it is not wanted any more")
 
-// giveUp cancels the creation of all machines of an application. The caller must find by their label those that exist
-// already.
+// cancelCreations cancels the creation of all machines of an application. The caller must find the machines that
+// already exist by their label.
 func (w *machineWorkers) giveUp(app string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -147,11 +148,11 @@ func (w *machineWorkers) giveUp(app string) {
 	}
 }
 
-// wait waits for all jobs. The caller must have cancelled the context of every start.
+// wait waits for all jobs. The caller must have cancelled the context of every call to startJob.
 func (w *machineWorkers) wait() { w.work.Wait() }
 
-// create creates a machine, then configures it (LC-81). After a restart of the manager the same key finds the same
-// machine, so the creation continues.
+// create starts a job that creates a machine and then configures it (LC-81). After a restart of the manager, the same
+// key finds the same machine, so the creation continues.
 func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 	w.start(life, m, false, func(ctx context.Context) {
 		known := m.MachineID != ""
@@ -160,7 +161,7 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 			switch {
 			case ctx.Err() != nil && err != nil && context.Cause(ctx) != errGivenUp:
 
-				// the manager stops, or the machine is to be terminated; the next job continues
+				// The manager is stopping, or the machine is to be terminated. The next job continues the work.
 			case !known:
 				known = err == nil
 
@@ -215,15 +216,16 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 
 		w.post(manager.MachineConfigured{App: m.App, Path: m.Path, Gen: m.Gen})
 
-		if w.invite == nil { // the agent may end before its first heartbeat; in clouds, systemd starts it again
+		// The agent may exit before its first heartbeat. In clouds, systemd restarts it, so no query is needed there.
+		if w.invite == nil {
 			m.MachineID = made.ID
 			w.queryMachineLater(life, m, bootPause, true)
 		}
 	})
 }
 
-// observed returns options that report the progress of target.Converge. Errors after the end of ctx are not reported
-// as delays.
+// convergeOptions returns the options for target.Converge, with a callback that reports its progress. Errors after ctx
+// is cancelled are not reported as delays.
 func (w *machineWorkers) observed(ctx context.Context, m manager.Machine, h hidden) target.Options {
 	o := w.options
 	advanced := false
@@ -245,17 +247,18 @@ func (w *machineWorkers) observed(ctx context.Context, m manager.Machine, h hidd
 	return o
 }
 
-// reportEnded reports why a machine that was just started has stopped, if it has and its target knows why.
+// reportEarlyExit reports why a machine that was just started has stopped again, if it has stopped and its target knows
+// the reason.
 func (w *machineWorkers) reportEnded(m manager.Machine, seen target.Machine, h hidden) {
-	starting := seen.Phase == target.Stopped && w.invite != nil // a cloud reports that for a while after a start
+	starting := seen.Phase == target.Stopped && w.invite != nil // a cloud reports this for a while after a start
 	if (seen.Phase == target.Stopped || seen.Phase == target.Failing) && seen.Reason != "" && !starting {
 		reason := locale.Restore(h.mask(seen.Reason))
 		w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: reason})
 	}
 }
 
-// spec finds the handler of a machine and resolves the secrets in its properties (TG-161). h masks these secrets in
-// texts.
+// resolveSpec returns the handler and the specification of a machine, with the secrets in its properties resolved
+// (TG-161). The masker hides these secrets in texts.
 func (w *machineWorkers) spec(m manager.Machine) (handler target.Handler, spec target.Spec, h hidden, err error) {
 	spec = target.Spec{
 		Key:        w.key(m),
@@ -307,12 +310,14 @@ func (w *machineWorkers) spec(m manager.Machine) (handler target.Handler, spec t
 	return handler, spec, h, nil
 }
 
-// InMemory is the historical handler for trials. The one that Config.Permit names stands in for it.
+// InMemory is the name of the historical handler for trial runs. The handler that Config.Permit names is used in its
+// place.
 const InMemory = "in-memory"
 
-// hidden lists secrets that a handler knows and might include in its errors.
+// secretMasker lists the secrets that a handler knows and might include in its errors.
 type hidden []string
 
+// maskString replaces the secrets in text, in plain and in quoted form.
 func (h hidden) mask(text string) string {
 	for _, value := range h {
 		quoted := strconv.Quote(value)
@@ -324,7 +329,8 @@ func (h hidden) mask(text string) string {
 
 func (h hidden) hide(text i18n.Text) i18n.Text { return text.Mask(h.mask) }
 
-// userData returns what a new machine gets.
+// userData returns the data that a new machine is created with: an invitation if Config.Invite is set, and otherwise
+// the agent's settings.
 func (w *machineWorkers) userData(ctx context.Context, key target.Key) (string, error) {
 	if w.invite != nil {
 		return w.invite(key)
@@ -332,8 +338,8 @@ func (w *machineWorkers) userData(ctx context.Context, key target.Key) (string, 
 	return w.settings(ctx, key)
 }
 
-// settings returns the user data of a machine (MS-43). If agents have their own broker accounts, it creates that
-// account first.
+// fullUserData returns the user data with all settings of a machine's agent (MS-43). If agents have their own broker
+// accounts, it first creates the account.
 func (w *machineWorkers) settings(ctx context.Context, key target.Key) (string, error) {
 	to := w.brokerAccess()
 	if err := w.admit(ctx, to, key); err != nil {
@@ -352,7 +358,7 @@ func (w *machineWorkers) settings(ctx context.Context, key target.Key) (string, 
 	return userdata.Format(d), err
 }
 
-// data returns the settings with which an agent connects to the broker.
+// connectionData returns the settings with which an agent connects to the broker.
 func (w *machineWorkers) data(to brokerAccess, key target.Key) (userdata.Data, error) {
 	d := userdata.Data{Domain: key.Domain, App: key.App, Scope: key.Scope, Broker: to.settings}
 	if w.agent != nil {
@@ -376,7 +382,7 @@ func (w *machineWorkers) data(to brokerAccess, key target.Key) (userdata.Data, e
 	return d, nil
 }
 
-// admit creates the broker account of an agent. It retries because the broker may be starting or overloaded.
+// ensureAccount creates the broker account of an agent. It retries, because the broker may be starting or overloaded.
 func (w *machineWorkers) admit(ctx context.Context, to brokerAccess, key target.Key) error {
 	if to.accounts == nil {
 		return nil
@@ -401,8 +407,8 @@ func (w *machineWorkers) admit(ctx context.Context, to brokerAccess, key target.
 	}
 }
 
-// terminate terminates a machine and removes the account and the queue of its agent (LC-82). It also runs for a
-// machine without id, because a creation may have been in progress when the manager stopped.
+// terminate starts a job that terminates a machine, and then removes its agent's account and queue (LC-82). It also
+// runs for a machine without an id, because a creation may have been in progress when the manager stopped.
 func (w *machineWorkers) terminate(ctx context.Context, m manager.TerminateMachine) {
 	w.start(ctx, m.Machine, true, func(ctx context.Context) {
 		handler, spec, h, err := w.spec(m.Machine)
@@ -414,7 +420,7 @@ func (w *machineWorkers) terminate(ctx context.Context, m manager.TerminateMachi
 		}
 
 		if ctx.Err() != nil {
-			return // the manager stops and repeats this after its restart
+			return // the manager is stopping, and repeats this after its restart
 		}
 
 		if err == nil {
@@ -426,11 +432,11 @@ func (w *machineWorkers) terminate(ctx context.Context, m manager.TerminateMachi
 	})
 }
 
-// forget removes the broker objects of an agent whose machine is gone. Errors are only logged, because queues expire
-// by themselves (MS-70).
+// removeBrokerObjects removes the account and the queue of an agent whose machine is gone. Errors are only logged,
+// because queues expire automatically (MS-70).
 func (w *machineWorkers) forget(ctx context.Context, key target.Key, stray bool) {
 	if stray {
-		return // the path may have another machine, which uses them
+		return // another machine at the same path may be using them
 	}
 
 	limit := queueLimit
@@ -454,16 +460,17 @@ func (w *machineWorkers) forget(ctx context.Context, key target.Key, stray bool)
 	}
 }
 
-// query checks whether a machine runs (LC-96, LC-112). Only a machine that certainly does not exist counts as dead,
-// not a stopped one and not a failed query (TG-112). A stopped machine is started again if the handler can do that.
+// query starts a job that checks whether a machine is running (LC-96, LC-112). A machine only counts as dead if it
+// certainly does not exist, and not if it is stopped or the query fails (TG-112). A stopped machine is restarted if the
+// handler can do that.
 func (w *machineWorkers) query(ctx context.Context, m manager.Machine) {
 	w.watchConsole(ctx, m)
 	w.queryMachine(ctx, m, queryPause, false)
 }
 
-// queryMachine runs one query. While the agent is silent it repeats the query, with pauses that double, because an
-// agent may say goodbye before its machine stops. started is set if the machine was started since its agent became
-// silent.
+// queryMachine starts a job that runs one query. While the agent is silent, the query is repeated with doubling delays,
+// because an agent may say goodbye before its machine stops. started is set if the machine has been started since its
+// agent went silent.
 func (w *machineWorkers) queryMachine(life context.Context, m manager.Machine, pause time.Duration, started bool) {
 	w.start(life, m, false, func(ctx context.Context) {
 		defer func() { w.queryMachineLater(life, m, pause, started) }()
@@ -500,7 +507,8 @@ func (w *machineWorkers) queryMachine(life context.Context, m manager.Machine, p
 
 		w.post(manager.MachineSeen{App: m.App, Path: m.Path, Gen: m.Gen, Running: answer})
 
-		if err == nil && w.restarts && seen.Phase == target.Creating { // only its engine can help, which may take days
+		// Only the container engine can start such a machine, which may take days.
+		if err == nil && w.restarts && seen.Phase == target.Creating {
 			w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.hide(engineWords(seen))})
 			return
 		}
@@ -514,7 +522,7 @@ func (w *machineWorkers) queryMachine(life context.Context, m manager.Machine, p
 			o := w.observed(ctx, m, h)
 			o.Made = true
 			o.Limits = cmp.Or(o.Limits, target.DefaultLimits())
-			o.Limits.Missing = queryPause // it was just seen, and the next query waits for this one
+			o.Limits.Missing = queryPause // the machine was just seen, and the next query waits for this one
 
 			_, err := target.Converge(ctx, handler, spec, target.Up, o)
 			if err != nil && ctx.Err() == nil {
@@ -523,7 +531,7 @@ func (w *machineWorkers) queryMachine(life context.Context, m manager.Machine, p
 			}
 
 			if refusal, ok := errors.AsType[*target.Error](err); ok && refusal.Class == target.Conflict {
-				started = false // how it ended must not hide why it cannot start
+				started = false // the reason for its exit must not hide why it cannot start
 				w.post(manager.MachineDelayed{
 					App:   m.App,
 					Path:  m.Path,
@@ -535,10 +543,10 @@ func (w *machineWorkers) queryMachine(life context.Context, m manager.Machine, p
 	})
 }
 
-// engineWords returns why an engine does not run a machine now.
+// engineStatusText returns why a container engine is not running a machine at the moment.
 func engineWords(m target.Machine) i18n.Text {
 	activity := m.ActivityWords()
-	switch english := activity.String(); { // one may repeat the other
+	switch english := activity.String(); { // the reason and the activity may repeat each other
 	case strings.Contains(m.Reason, english):
 		return cmp.Or(i18n.Merge(m.Reason, activity), BeingStarted)
 	case strings.Contains(english, m.Reason):
@@ -548,7 +556,7 @@ func engineWords(m target.Machine) i18n.Text {
 	return i18n.Textf("%s: %s", activity, locale.Restore(m.Reason))
 }
 
-// queryMachineLater queries a machine after a pause, if its agent is silent then.
+// queryMachineLater queries a machine after a delay, if its agent is still silent then.
 func (w *machineWorkers) queryMachineLater(life context.Context, m manager.Machine, pause time.Duration, started bool) {
 	w.work.Go(func() {
 		if retry.Sleep(life, pause) == nil && w.silent(m) {
@@ -557,10 +565,10 @@ func (w *machineWorkers) queryMachineLater(life context.Context, m manager.Machi
 	})
 }
 
-// words returns the text of an error; "" for nil.
-// reason returns the text of an error without its context, for messages that already name the failed operation.
+// errorReason returns the text of an error without its context, for messages that already name the failed operation. It
+// returns "" for nil.
 func reason(err error) i18n.Text {
-	if e, ok := err.(*target.Error); ok { // only if it is not wrapped, because the text around it would be lost
+	if e, ok := err.(*target.Error); ok { // a wrapped error would lose the text around it
 		return e.ReasonWords()
 	}
 	return i18n.FromError(err)

@@ -1,8 +1,8 @@
 // Package managerd runs a manager inside a process.
 //
-// One goroutine, the event loop, owns the state machine of the manager. Its steps are written to the journal first,
-// then their effects are executed: the bus sends messages, a limited number of workers creates and terminates
-// machines, the template store provides files, the feed informs subscribers.
+// One goroutine, the event loop, owns the manager's state machine. Each step is first written to the journal, and then
+// its effects are executed: the bus sends messages, a limited number of workers create and terminate machines, the
+// template store provides files, and the feed informs subscribers.
 package managerd
 
 import (
@@ -27,8 +27,8 @@ import (
 
 // Config holds the settings and adapters of a manager.
 type Config struct {
-	// Dir holds all data of the manager: templates, the store, readable exports. Only one manager can use it at a
-	// time (MG-3).
+	// Dir holds all data of the manager: the templates, the store and the readable copies. Only one manager can use it
+	// at a time (MG-3).
 	Dir    string
 	Domain string     // "default" when empty
 	Bus    bus.Opener // connects the manager to the broker
@@ -36,33 +36,34 @@ type Config struct {
 	Switchable bool
 	// Broker is the broker address and credentials that agents get in their user data (MS-43).
 	Broker bus.Settings
-	// Route returns the broker settings for the agent of one machine. When nil, all agents get the same ones.
+	// Route returns the broker settings for the agent of one machine. When nil, all agents get the same settings.
 	Route func(key target.Key, to bus.Settings) (bus.Settings, error)
 	// Accounts creates a broker account for each machine. When nil, all agents use the credentials of Broker.
 	Accounts bus.Accounts
 	Targets  *target.Registry
-	// Agent returns the settings of the agents of an application, by name; nil for none.
+	// Agent returns the settings for the agents of an application, by name. When nil, there are none.
 	Agent func(app string) map[string]string
-	// Invite returns what a new machine gets instead of its user data, when it fetches those itself, see
-	// Manager.UserData. When nil, machines get their user data.
+	// Invite returns an invitation, which a new machine gets instead of its user data. The machine uses it to fetch the
+	// user data itself; see Manager.UserData. When nil, machines get their user data directly.
 	Invite func(key target.Key) (string, error)
 	// Secret returns the value of ${secret:name} in the properties of targets. When nil, there are no secrets.
 	Secret func(app, name string) (string, error)
-	// InstanceSecret returns the value of a reference in the variables of an application. uses are all its places, at
-	// least one. Calls are sequential. When nil, there are no such secrets.
+	// InstanceSecret returns the value of a secret that the variables of an application refer to. uses lists all places
+	// that refer to it, and is never empty. Calls are sequential. When nil, there are no such secrets.
 	InstanceSecret func(app string, uses []model.SecretUse) (string, error)
-	// Origin returns what the labels of a new machine say of its deployment; nil for nothing.
+	// Origin returns the information about the deployment that goes into the labels of a new machine. It may be nil.
 	Origin func(m manager.Machine) target.Origin
-	// Permit returns the properties that the target of a machine may use, before references in them are resolved. If
-	// it returns an error, which says why others are left out, no machine is created. When nil, all properties are
-	// used.
+	// Permit returns the properties that the target of a machine may use, before references in them are resolved. If it
+	// leaves properties out, it also returns an error that says why, and no machine is created. When nil, all
+	// properties are used.
 	Permit func(m manager.Machine) (map[string]string, error)
-	// HostStays reports whether the host of a machine with these properties outlives it. Its instances are then stopped
-	// and undeployed before it is terminated. When nil, no host does.
+	// HostStays reports whether the host of a machine with these properties outlives the machine. If so, the machine's
+	// instances are stopped and undeployed before it is terminated. When nil, no host outlives its machine.
 	HostStays func(properties map[string]string) bool
-	// Console returns what a machine printed while it booted, see target.ConsoleReader. When nil, none has a console.
+	// Console returns what a machine printed while it booted; see target.ConsoleReader. When nil, no machine has a
+	// console.
 	Console func(ctx context.Context, s target.Spec) (string, error)
-	// BeforeStop is called before an agent is asked to end the process of an instance. It may take half a minute, and
+	// BeforeStop is called before an agent is asked to stop the process of an instance. It may take half a minute, and
 	// may be nil.
 	BeforeStop func(ctx context.Context, app, path string)
 	// BeforeStart is called before an agent is asked to start an instance. An error makes that start fail. It may be
@@ -71,16 +72,18 @@ type Config struct {
 	// NoScripts disables the scripts that templates contain for their targets, which would run on this host.
 	NoScripts bool
 
-	// Folder returns the folder of an application, where its commands may write files below template.Output, and whose
-	// preferences say who gets its alarms. When nil, they write in the temporary folder only.
+	// Folder returns the folder of an application. The application's commands may write files there, below
+	// template.Output, and the preferences in it say who gets the alarms. When nil, commands can only write to the
+	// temporary folder.
 	Folder func(app string) string
-	// Preferences returns the folder whose preferences count instead; it may be nil.
+	// Preferences returns the folder from which the preferences are read instead of Folder. It may be nil.
 	Preferences func(app string) string
-	// Mail returns how the commands of an application send messages. When nil, they cannot.
+	// Mail returns the sender for the e-mails of an application's commands. When nil, commands cannot send e-mail.
 	Mail func(app string) (mail.Sender, error)
-	// Webhook returns the webhook of a key in the preferences of an application. When nil, there are none.
+	// Webhook returns the webhook that a key in an application's preferences configures. When nil, there are no
+	// webhooks.
 	Webhook func(app, key string) (webhook.Hook, error)
-	// Environment follows the name of an application in its alarms; "" for none.
+	// Environment is the name that follows the application's name in alarms. It may be "".
 	Environment string
 
 	Reports Reports
@@ -91,18 +94,20 @@ type Config struct {
 	Adopt      bool             // see manager.Config
 	Takeover   manager.Takeover // see manager.Config
 	Restarts   bool             // see manager.Config
-	Workers    int              // limit for parallel creations, and for terminations; when zero 8, in clusters 32
+	// Workers limits the parallel creations, and separately the parallel terminations. When zero, it is 8, or 32 in
+	// clusters.
+	Workers int
 
 	// Output receives what recipes print. It is called from the event loop and must return immediately. It may be nil.
 	Output func(manager.Output)
 	Log    *slog.Logger // nil disables logging
-	// Limits of targets; target.DefaultLimits when zero.
+	// Limits are the time limits for targets; target.DefaultLimits when zero.
 	Limits target.Limits
 	// Now is the clock; time.Now when nil.
 	Now func() time.Time
 }
 
-// UserData returns the user data of a machine that fetches them itself.
+// UserData returns the user data for a machine that fetches its data itself.
 func (m *Manager) UserData(ctx context.Context, key target.Key) (string, error) {
 	return m.machines.settings(ctx, key)
 }
@@ -115,11 +120,11 @@ type Manager struct {
 	store         *journal
 	loop          *eventloop.Loop
 	bus           bus.Bus
-	other         *bus.Switch       // the same as bus if the configuration is Switchable; else nil
+	other         *bus.Switch       // the same as bus if Config.Switchable is set; otherwise nil
 	subscriptions bus.Subscriptions // used by the event loop only
 	machines      *machineWorkers
 	executed      *executed
-	writing       sync.Mutex // of files of commands, because two commands may append to one at a time
+	writing       sync.Mutex // held while a command writes a file, because two may append at once
 	feed          *feed.Feed
 	known         []manager.TemplateID // templates in the restored state
 	backlog       backlog
@@ -129,14 +134,14 @@ type Manager struct {
 
 	stop     context.CancelFunc // cancels the goroutines that work waits for
 	work     sync.WaitGroup
-	ended    chan struct{} // closed when the loop has ended
-	endCause error         // why it ended; read it after ended
+	ended    chan struct{} // closed when the event loop has stopped
+	endCause error         // why the loop stopped; only valid once ended is closed
 	closed   atomic.Bool
 
-	committing sync.Mutex // held while history, views and feed do not agree
+	committing sync.Mutex // held while the history, the views and the feed do not agree
 
 	mu      sync.Mutex
-	ids     message.IDs // of operations
+	ids     message.IDs // generates the ids of operations
 	answers map[string]chan []error
 	acks    map[*message.Envelope]func()
 	move    *brokerSwitch // the broker switch in progress; nil when there is none
@@ -145,7 +150,7 @@ type Manager struct {
 
 	written  map[string]uint64 // versions of the readable copies, by folder; used by the event loop only
 	retarget bool              // the readable copies of targets are out of date; used by the event loop only
-	measured time.Time         // when the views got the values of probes; used by the event loop only
+	measured time.Time         // when the views last got the values of probes; used by the event loop only
 	exports  chan copies
 
 	reporting sync.Mutex

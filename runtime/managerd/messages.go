@@ -13,7 +13,8 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// sendMessage executes an instruction email or webhook.
+// sendMessage executes an email or webhook instruction of a command. If the channel is optional, a failure is only
+// reported, and the command continues.
 func (m *Manager) sendMessage(ctx context.Context, e manager.Outside) (err error) {
 	var optional bool
 	if command.Kind(e.Kind) == command.Email {
@@ -34,7 +35,8 @@ func (m *Manager) sendMessage(ctx context.Context, e manager.Outside) (err error
 	return nil
 }
 
-// email sends a message to its recipients and the default ones. optional means that commands go on after an error.
+// sendEmail sends a message to its recipients and to the default recipients. optional is true if commands continue
+// after an error.
 func (m *Manager) email(ctx context.Context, app string, msg mail.Message) (optional bool, err error) {
 	if m.cfg.Mail == nil {
 		return false, i18n.Errorf("this manager cannot send e-mail")
@@ -51,7 +53,8 @@ func (m *Manager) email(ctx context.Context, app string, msg mail.Message) (opti
 	return by.Optional, err
 }
 
-// postWebhook is like email, for the webhook of a key of the preferences.
+// postWebhook posts a message to the webhook that a key of the preferences configures. optional is true if commands
+// continue after an error.
 func (m *Manager) postWebhook(ctx context.Context, key string, msg webhook.Message) (optional bool, err error) {
 	if m.cfg.Webhook == nil {
 		return false, i18n.Errorf("this manager has no webhooks")

@@ -24,7 +24,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// filled returns the configuration with defaults.
+// withDefaults returns the configuration with defaults for its unset fields.
 func (c Config) filled() Config {
 	if c.Domain == "" {
 		c.Domain = "default"
@@ -32,7 +32,8 @@ func (c Config) filled() Config {
 
 	if c.Workers <= 0 {
 		c.Workers = 8
-		if c.Restarts { // the engine has its own queue, and a container that waits for a node keeps its worker
+		// The engine has its own queue, and a container that waits for a node occupies a worker.
+		if c.Restarts {
 			c.Workers = 32
 		}
 	}
@@ -61,7 +62,8 @@ func (c Config) stateMachineConfig() manager.Config {
 	}
 }
 
-// epoch returns a random id for this process, which every message contains.
+// randomUUID returns a random version 4 UUID. It is used as the epoch that identifies this process in every message,
+// and as a correlation id.
 func epoch() string {
 	var b [16]byte
 	_, _ = rand.Read(b[:]) // never fails
@@ -70,9 +72,9 @@ func epoch() string {
 	return h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
 }
 
-// Open starts a manager. It restores the state of an earlier process (LC-111, LC-112) and runs until Close. The
-// broker need not be available. An error means a wrong configuration, an unusable folder, or another manager that
-// uses the folder (MG-3).
+// Open starts a manager, which runs until Close is called. It restores the state of the previous process (LC-111,
+// LC-112). The broker need not be available. Open fails if the configuration is wrong, the folder is unusable, or
+// another manager uses the folder (MG-3).
 func Open(ctx context.Context, c Config) (*Manager, error) {
 	c = c.filled()
 	if c.Bus == nil {
@@ -96,7 +98,7 @@ func Open(ctx context.Context, c Config) (*Manager, error) {
 	return m, nil
 }
 
-// start creates the parts of a manager, connects them and starts them.
+// startManager creates the components of a manager, connects them and starts them.
 func start(ctx context.Context, c Config, j *journal, restored fsm.Event) (*Manager, error) {
 	m := &Manager{
 		cfg:     c,
@@ -185,8 +187,8 @@ func (m *Manager) newMachineWorkers(seed []byte) *machineWorkers {
 	}
 }
 
-// propertiesOf returns the properties that the handler of a machine gets, with their references; nil if the deployment
-// does not decide them.
+// propertiesOf returns the properties that the handler of a machine gets, with unresolved references. It returns nil if
+// the machine is unknown or Config.Permit is not set.
 func (m *Manager) propertiesOf(key target.Key) map[string]string {
 	app, _ := m.App(key.App)
 	st, exists := app.Status(key.Scope)
@@ -205,18 +207,19 @@ func (m *Manager) propertiesOf(key target.Key) map[string]string {
 	return properties
 }
 
-// silent reports whether the agent of a machine misses heartbeats, or has not sent its first one.
+// isAgentSilent reports whether the agent of a machine has missed heartbeats, or has not sent its first one.
 func (m *Manager) silent(of manager.Machine) bool {
 	app, _ := m.App(of.App)
 	st, _ := app.Status(of.Path)
 	return st.Gen == of.Gen && (st.State == lifecycle.Problem || st.State == lifecycle.Deploying || st.Unknown)
 }
 
-// revisions returns a first revision above all those of earlier processes, so that a subscriber with an old revision
-// notices that it missed events (MG-73).
+// initialRevision returns a revision that is higher than all revisions of previous processes, so that a subscriber with
+// an old revision notices that it has missed events (MG-73).
 func revisions(now time.Time) uint64 { return uint64(now.UnixMicro()) }
 
-// run starts the goroutines. Close or an error of the event loop ends them.
+// startGoroutines starts the event loop and the background goroutines. They stop on Close, or when the event loop
+// fails.
 func (m *Manager) run() {
 	m.showStored()
 	ctx, stop := context.WithCancel(context.Background()) // for the lifetime of the manager
@@ -237,7 +240,8 @@ func (m *Manager) run() {
 	m.work.Go(func() { m.serveSecrets(ctx) })
 }
 
-// reconcile registers templates that a crash left unregistered, and removes registered templates without files.
+// reconcileTemplates repairs the effects of a crash: it registers stored templates that the state machine does not
+// know, and unregisters templates whose files are missing.
 func (m *Manager) reconcile(ctx context.Context) error {
 	known := m.registeredTemplates()
 	for _, t := range m.templates.All() {
@@ -254,7 +258,7 @@ func (m *Manager) reconcile(ctx context.Context) error {
 		known = slices.DeleteFunc(known, func(k manager.TemplateID) bool { return k == id })
 	}
 
-	for _, id := range known { // a crash before the files were in place: such a template is removed (MG-11)
+	for _, id := range known { // the crash came before the files were in place (MG-11)
 		if _, err := m.Do(ctx, "", manager.DeleteTemplate{ID: id, Targets: true}); err != nil {
 			m.log.Error("the files of a template are gone; load it again", "template", id.String(), "error", err)
 			continue
@@ -265,9 +269,11 @@ func (m *Manager) reconcile(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// registeredTemplates and needed read the state machine before the event loop owns it.
+// registeredTemplates returns the templates that the state machine knew when it was restored.
 func (m *Manager) registeredTemplates() []manager.TemplateID { return m.known }
 
+// neededBlobs returns the digests of the files that applications or templates still use, and also sets
+// m.restoredTemplates. It reads the state machine, so it must be called before the event loop starts.
 func (m *Manager) needed() map[string]bool {
 	m.known = m.store.state.Templates()
 	needed := m.store.state.Wanted()
@@ -282,7 +288,8 @@ func (m *Manager) needed() map[string]bool {
 	return needed
 }
 
-// scriptsOf returns the folder with the scripts of a machine's target, in the template that contains the target.
+// scriptsOf returns the folder with the scripts of a machine's target, or "" if there are none. The folder is in the
+// template that contains the target.
 func (m *Manager) scriptsOf(machine manager.Machine) string {
 	if m.cfg.NoScripts {
 		return ""
@@ -299,8 +306,8 @@ func (m *Manager) scriptsOf(machine manager.Machine) string {
 	return ""
 }
 
-// Close stops the manager (LC-110): timers, workers, then the bus, which sends its remaining messages as long as ctx
-// allows. Machines and agents keep running. The next process repeats interrupted work.
+// Close stops the manager (LC-110): first the timers and workers, and then the bus, which sends its remaining messages
+// for as long as ctx allows. Machines and agents keep running. The next process repeats interrupted work.
 func (m *Manager) Close(ctx context.Context) error {
 	if !m.closed.CompareAndSwap(false, true) {
 		return nil
@@ -317,11 +324,12 @@ func (m *Manager) Close(ctx context.Context) error {
 	return errors.Join(err, m.store.close(), m.endCause)
 }
 
-// Ended is closed when the manager stops, also by itself because it cannot store its state. Close returns why.
+// Ended returns a channel that is closed when the manager stops. That also happens without Close if the manager cannot
+// store its state; Close then returns the reason.
 func (m *Manager) Ended() <-chan struct{} { return m.ended }
 
-// closeAway closes a bus without connection to its broker. Unsent messages are no error, because the next process
-// sends them again.
+// closeDisconnectedBus closes a bus that is not connected to its broker. Unsent messages are not an error, because the
+// next process sends them again.
 func (m *Manager) closeAway(ctx context.Context) error {
 	short, cancel := context.WithTimeout(ctx, awayLimit)
 	defer cancel()
@@ -332,16 +340,16 @@ func (m *Manager) closeAway(ctx context.Context) error {
 	return nil
 }
 
-// awayLimit limits how long Close waits for an unavailable broker.
+// unavailableBrokerTimeout limits how long the manager waits for an unavailable broker when it closes or cleans up.
 const awayLimit = time.Second
 
-// away reports whether the broker is unavailable.
+// isBrokerUnavailable reports whether the bus is not ready.
 func (m *Manager) away() bool { return m.bus.State().Status != bus.Ready }
 
-// failing is away, but false during the first attempt to connect.
+// isBrokerFailing is like isBrokerUnavailable, but is false during the first connection attempt.
 func (m *Manager) failing() bool { return m.away() && m.bus.State().Reason != "" }
 
-// halt ends every goroutine.
+// stopGoroutines stops all goroutines, writes the last readable copies and reports, and closes the feed.
 func (m *Manager) halt() {
 	m.stop()
 	m.work.Wait() // event loop, readable copies, file transfers

@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// Do requests an operation and waits until it is accepted or refused. The id identifies it in notifications, in
-// messages and for manager.Cancel. An accepted operation continues when ctx ends.
+// Do requests an operation and waits until it is accepted or refused. The returned id identifies the operation in
+// notifications, in messages and for manager.Cancel. An accepted operation continues even if ctx is cancelled.
 func (m *Manager) Do(ctx context.Context, app string, op manager.Op) (id string, err error) {
 	answer := make(chan []error, 1)
 
@@ -45,14 +45,15 @@ func (m *Manager) Do(ctx context.Context, app string, op manager.Op) (id string,
 // Feed returns the feed of changes (MG-70 to MG-73).
 func (m *Manager) Feed() *feed.Feed { return m.feed }
 
-// Load loads a folder or a zip archive as a template (MG-11, MG-14). Severe findings refuse it with
-// *template.Refused, and nothing is stored. With again it replaces the template with the same name and version.
-// Existing applications keep their recipes until they get new ones.
+// Load loads a folder or a zip archive as a template (MG-11, MG-14). If the template has severe findings, Load returns
+// *template.Refused and stores nothing. If replace is set, it replaces the template with the same name and version.
+// Existing applications keep their recipes until they are given new ones.
 func (m *Manager) Load(ctx context.Context, source string, again bool) (*template.Template, error) {
 	return m.LoadApart(ctx, source, again, "")
 }
 
-// LoadApart is Load for a template whose targets may have the ids of others: apart is added to them.
+// LoadApart is like Load, but appends targetSuffix to the ids of the template's targets, so that they do not collide
+// with other targets.
 func (m *Manager) LoadApart(ctx context.Context, source string, again bool, apart string) (*template.Template, error) {
 	how := template.Loading{Replace: again, Keep: func(t *template.Template) error { return m.keep(ctx, t, apart) }}
 	if info, err := os.Stat(source); err == nil && info.Mode().IsRegular() &&
@@ -62,8 +63,9 @@ func (m *Manager) LoadApart(ctx context.Context, source string, again bool, apar
 	return m.templates.Load(ctx, source, how)
 }
 
-// keep stores the files of a template, then registers it with its targets. After a crash, the state machine may know
-// a template whose files are missing; reconcile removes it.
+// registerTemplate stores the recipe files of a template, and then registers the template and its targets with the
+// state machine. After a crash, the state machine may know a template whose files are missing; reconcileTemplates
+// removes it.
 func (m *Manager) keep(ctx context.Context, t *template.Template, apart string) error {
 	files := os.DirFS(t.Dir)
 	for _, r := range t.Recipes {
@@ -87,7 +89,7 @@ func (m *Manager) keep(ctx context.Context, t *template.Template, apart string) 
 	return err
 }
 
-// putBlob stores the content of a file and closes it.
+// putBlob stores the content of a file, verifies its digest, and closes the reader.
 func (m *Manager) putBlob(content io.ReadCloser, digest string) error {
 	defer content.Close()
 
@@ -99,6 +101,7 @@ func (m *Manager) putBlob(content io.ReadCloser, digest string) error {
 	return err
 }
 
+// loadTemplateOp returns the operation that registers a template and its targets.
 func loading(t *template.Template, apart string) manager.LoadTemplate {
 	op := manager.LoadTemplate{ID: manager.TemplateID(t.ID), Prefix: t.App.Descriptor.ExportsPrefix, Again: true}
 	for _, found := range t.Targets {
@@ -123,8 +126,8 @@ func RecipesOf(t *template.Template) []manager.Recipe {
 	return list
 }
 
-// DeleteTemplate removes a template that no application uses (MG-13). With targets it also removes the targets that
-// it contained, if nothing else refers to them.
+// DeleteTemplate removes a template that no application uses (MG-13). If targets is set, it also removes the targets
+// that the template contained, unless something else refers to them.
 func (m *Manager) DeleteTemplate(ctx context.Context, id template.ID, targets bool) error {
 	if _, err := m.Do(ctx, "", manager.DeleteTemplate{ID: manager.TemplateID(id), Targets: targets}); err != nil {
 		return err
@@ -147,23 +150,24 @@ func (m *Manager) Create(ctx context.Context, app string, id template.ID, descri
 	return err
 }
 
-// Shutdown undeploys every root instance at once (MG-23). Use Wait to wait for the end.
+// Shutdown requests that all root instances be undeployed immediately (MG-23). Use Wait to wait for the result.
 func (m *Manager) Shutdown(ctx context.Context, app string) error {
 	_, err := m.Do(ctx, app, manager.UndeployAll{Now: true})
 	return err
 }
 
-// Abandon cancels machine creations that Shutdown would wait for. The caller must remove machines that exist already;
-// the target finds them by their label.
+// Abandon cancels the machine creations that Shutdown would wait for. The caller must remove the machines that already
+// exist, which the target finds by their label.
 func (m *Manager) Abandon(app string) { m.machines.giveUp(app) }
 
-// Delete removes an application of which nothing is deployed (MG-24).
+// Delete removes an application that has no deployed instances (MG-24).
 func (m *Manager) Delete(ctx context.Context, app string) error {
 	_, err := m.Do(ctx, app, manager.Delete{})
 	return err
 }
 
-// Bind sets the applications whose exports have an external prefix; none removes the binding (MG-22).
+// Bind sets the applications that provide the imports with an external prefix. Without applications, it removes the
+// binding (MG-22).
 func (m *Manager) Bind(ctx context.Context, app, prefix string, apps ...string) error {
 	_, err := m.Do(ctx, app, manager.Bind{Prefix: prefix, Apps: apps})
 	return err

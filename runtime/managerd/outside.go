@@ -17,7 +17,8 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// outside executes an instruction of a command that sends a message or writes a file, beside the event loop.
+// startInstruction executes a command's instruction that sends a message or writes a file. It works in the background,
+// and posts the result to the event loop.
 func (m *Manager) outside(ctx context.Context, e manager.Outside) {
 	m.work.Go(func() {
 		err := m.executeOnce(ctx, e)
@@ -28,7 +29,7 @@ func (m *Manager) outside(ctx context.Context, e manager.Outside) {
 	})
 }
 
-// executeOnce executes an instruction unless an earlier process did.
+// executeOnce executes an instruction, unless a previous process has already executed it.
 func (m *Manager) executeOnce(ctx context.Context, e manager.Outside) error {
 	if e.Kind == manager.CheckFile {
 		_, _, err := m.locate(e.App, e.File)
@@ -58,13 +59,15 @@ func (m *Manager) executeOnce(ctx context.Context, e manager.Outside) error {
 	return err
 }
 
+// markExecuted records that an instruction was executed, so that it is not repeated after a crash.
 func (m *Manager) noteExecuted(app, id string) {
-	if err := m.executed.add(id); err != nil { // it is done, and would only be repeated after a crash
+	// The error is only logged, because the work is done and would only be repeated after a crash.
+	if err := m.executed.add(id); err != nil {
 		m.log.Warn("note that an instruction was executed", "app", app, "error", err)
 	}
 }
 
-// writeFile replaces the content of a file, or adds a line to it. Folders on the way are made.
+// writeFile replaces the content of a file or, if appendLine is set, adds a line to it. It creates missing folders.
 func (m *Manager) writeFile(e manager.Outside, more bool) error {
 	open, name, err := m.locate(e.App, e.File)
 	if err != nil {
@@ -87,8 +90,9 @@ func (m *Manager) writeFile(e manager.Outside, more bool) error {
 	return nil
 }
 
-// locate returns a function that opens the folder of a file, and its name there: the temporary folder, or the output of
-// the application. No link leads out of an os.Root.
+// locateFile checks that a command may write a file, which must be in the temporary folder or in the application's
+// output folder. It returns a function that opens that folder, and the file's name in it. The folder is an os.Root, so
+// no symbolic link can lead out of it.
 func (m *Manager) locate(app, file string) (open func() (*os.Root, error), name string, err error) {
 	application := ""
 	if m.cfg.Folder != nil {
@@ -116,13 +120,14 @@ func (m *Manager) locate(app, file string) (open func() (*os.Root, error), name 
 	return nil, "", i18n.Errorf("write %s: %w", file, command.ErrForbiddenFile)
 }
 
-// belowFolder returns the name of a file relative to a folder, and whether it is in it.
+// belowFolder returns path relative to dir, and whether path is inside dir.
 func belowFolder(dir, path string) (name string, below bool) {
 	name, err := filepath.Rel(dir, path)
 	return name, err == nil && name != "." && filepath.IsLocal(name)
 }
 
-// openOutput opens the folder for the files of an application, which may not be a link.
+// openOutput opens the output folder of an application, and creates it if necessary. The folder must not be a symbolic
+// link.
 func openOutput(application string) (*os.Root, error) {
 	around, err := os.OpenRoot(application)
 	if err != nil {
@@ -141,6 +146,7 @@ func openOutput(application string) (*os.Root, error) {
 	return around.OpenRoot(template.Output)
 }
 
+// writeInRoot writes text to a regular file in folder. If appendLine is set, it appends the text as a new line.
 func writeIn(folder *os.Root, name, text string, more bool) error {
 	if err := folder.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err
@@ -169,15 +175,16 @@ func writeIn(folder *os.Root, name, text string, more bool) error {
 	return errors.Join(err, f.Close())
 }
 
-// executed are the last instructions that were executed, by the ID of their effect, in a file. After a crash, the state
-// machine asks for those again whose result it had not stored.
+// executedLog is a file with the effect IDs of the most recently executed instructions. It prevents repetitions,
+// because after a crash the state machine requests again the instructions whose result it had not stored.
 type executed struct {
 	file string
 	mu   sync.Mutex
 	ids  []string
 }
 
-// maxExecuted is more than a manager has at once: each command waits for the result of an instruction.
+// maxExecuted is the number of IDs that are kept. It is more than a manager can have in progress, because each command
+// waits for the result of its instruction.
 const maxExecuted = 1000
 
 func readExecuted(dir string) (*executed, error) {

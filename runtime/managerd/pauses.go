@@ -7,7 +7,8 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// ExcuseSilence counts no missed heartbeats until ctx ends, because the caller pauses machines.
+// ExcuseSilence keeps the manager from counting missed heartbeats while the caller pauses machines. It blocks until ctx
+// is cancelled.
 func (m *Manager) ExcuseSilence(ctx context.Context) {
 	tick := time.NewTicker(max(m.cfg.CheckEvery/4, time.Millisecond))
 	defer tick.Stop()

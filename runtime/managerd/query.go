@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// Query returns what a function reads from the state machine, for rare questions that snapshots do not answer. The
-// event loop calls it between two steps, so it must neither wait nor change anything.
+// Query returns the value that read gets from the state machine. It is meant for rare questions that the snapshots do
+// not answer. The event loop calls read between two steps, so read must neither block nor change anything.
 func Query[V any](ctx context.Context, m *Manager, read func(*manager.Manager) V) (none V, _ error) {
 	answer := make(chan V, 1)
 	m.loop.Post(query(func(state *manager.Manager) { answer <- read(state) }))
@@ -24,12 +24,13 @@ func Query[V any](ctx context.Context, m *Manager, read func(*manager.Manager) V
 	}
 }
 
-// query is the event of Query.
+// queryEvent is the event that Query posts to the event loop.
 type query func(*manager.Manager)
 
-// queryable is the state machine with queries, which are no steps.
+// queryableMachine wraps the state machine so that it also accepts queries, which are not steps.
 type queryable struct{ *manager.Manager }
 
+// Step runs a query without any effect, and passes every other event to the state machine.
 func (q queryable) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	if read, ok := ev.(query); ok {
 		read(q.Manager)

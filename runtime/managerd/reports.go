@@ -8,14 +8,14 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/report"
 )
 
-// Reports configures documents about applications. They are made from templates and kept up to date.
+// Reports configures the documents that are generated about applications from templates, and kept up to date.
 type Reports struct {
-	Templates, Output string        // folders; without one of them there are no reports (MG-80)
+	Templates, Output string        // folders; reports are only written if both are set (MG-80)
 	Every             time.Duration // interval between checks for changes; 1 s when zero
 }
 
-// startReports begins to keep the documents up to date. It must be called before the event loop runs, so that no
-// stored application is deleted unnoticed.
+// startReports starts to keep the reports up to date in the background. It must be called before the event loop runs,
+// so that the deletion of a stored application cannot go unnoticed.
 func (m *Manager) startReports(ctx context.Context) {
 	r := m.cfg.Reports
 	if r.Templates == "" && r.Output == "" {
@@ -36,7 +36,7 @@ func (m *Manager) startReports(ctx context.Context) {
 	m.work.Go(func() { m.report(ctx) })
 }
 
-// report keeps the documents up to date until ctx ends.
+// writeReportsPeriodically keeps the reports up to date until ctx is cancelled.
 func (m *Manager) report(ctx context.Context) {
 	every := m.cfg.Reports.Every
 	if every <= 0 {

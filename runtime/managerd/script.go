@@ -17,14 +17,15 @@ import (
 )
 
 const (
-	scriptWord  = "dm.configure.script." // part of the name of a script, in any letter case
+	scriptWord  = "dm.configure.script." // part of the script's file name, in any letter case
 	scriptLimit = 10 * time.Minute
 	scriptGrace = 2 * time.Second // from SIGTERM to SIGKILL
-	keptOutput  = 4 << 10         // the end of the output is kept
+	keptOutput  = 4 << 10         // the number of bytes that are kept from the end of the output
 )
 
-// configure runs the configuration script of the target for a new machine (LC-81 step 8). It runs the first script by
-// name, in the script's folder. Undeploying the machine cancels it.
+// runConfigureScript runs the target's configuration script for a new machine (LC-81 step 8). If there are several
+// scripts, it runs the first one by name. The script runs in its own folder, and is cancelled if the machine is
+// undeployed.
 func (w *machineWorkers) configure(
 	ctx context.Context, m manager.Machine, spec target.Spec, made target.Machine,
 ) error {
@@ -67,8 +68,8 @@ func (w *machineWorkers) configure(
 	return nil
 }
 
-// runScript runs a program until it ends or ctx is cancelled, which ends its whole process group. It returns the end
-// of the output.
+// runScript runs a program until it exits or ctx is cancelled, which terminates its whole process group. It returns the
+// end of the output.
 func runScript(ctx context.Context, path string, env []string) (string, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -102,8 +103,8 @@ func runScript(ctx context.Context, path string, env []string) (string, error) {
 	return out.String(), err
 }
 
-// tail keeps the end of what is written. It needs no lock, because cmd uses one copier for both streams when they are
-// the same writer.
+// tailWriter keeps the last bytes that are written to it. It needs no lock, because exec.Cmd uses one goroutine for
+// both streams when they are the same writer.
 type tail struct{ kept bytes.Buffer }
 
 func (t *tail) Write(p []byte) (int, error) {
@@ -116,6 +117,7 @@ func (t *tail) Write(p []byte) (int, error) {
 
 func (t *tail) String() string { return strings.ToValidUTF8(t.kept.String(), "?") }
 
+// lastLineSuffix returns ": " and the last line of the output, or "" if the output is blank.
 func lastLine(out string) string {
 	lines := strings.Split(strings.TrimSpace(out), "\n")
 	if last := strings.TrimSpace(lines[len(lines)-1]); last != "" {

@@ -4,7 +4,7 @@ package managerd
 
 import "os/exec"
 
-// ownGroup does nothing, because this system has no process groups. Only the program itself is ended.
+// setProcessGroup does nothing, because this system has no process groups. Only the program itself is terminated.
 func ownGroup(*exec.Cmd) {}
 
 func killGroup(*exec.Cmd) {}

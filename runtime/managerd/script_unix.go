@@ -7,7 +7,8 @@ import (
 	"syscall"
 )
 
-// ownGroup starts a program in its own process group, which gets SIGTERM when the context ends.
+// setProcessGroup makes a program start in its own process group, which gets SIGTERM when the command's context is
+// cancelled.
 func ownGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }

@@ -9,11 +9,11 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// maxWants limits the requests for secrets that wait. Others are dropped, because agents ask again.
+// maxSecretRequests limits the queued requests for secrets. Further requests are dropped, because agents ask again.
 const maxWants = 1024
 
-// secretServer answers the requests of agents for secrets (MS-66). It works beside the state machine, which only knows
-// references. Only the goroutine of serve uses its fields.
+// secretServer answers the requests of agents for secrets (MS-66). It works outside the state machine, which only knows
+// references to secrets. Only the goroutine of serveSecrets uses its fields.
 type secretServer struct {
 	m       *Manager
 	from    message.From
@@ -21,14 +21,14 @@ type secretServer struct {
 	indexes map[string]secretIndex // by application
 }
 
-// secretIndex has the variables that contain each reference in a model.
+// secretIndex maps each secret reference in a model to the variables that contain it.
 type secretIndex struct {
 	graph     *model.Graph
 	instances []*model.Instance
 	uses      map[string][]model.SecretUse
 }
 
-// serveSecrets answers requests until the context ends.
+// serveSecrets answers requests for secrets until ctx is cancelled.
 func (m *Manager) serveSecrets(ctx context.Context) {
 	own := epoch()
 	s := secretServer{
@@ -48,8 +48,8 @@ func (m *Manager) serveSecrets(ctx context.Context) {
 	}
 }
 
-// answer sends the answer to the queue of the agent that the request names. So an agent that claims to be another one
-// gets nothing.
+// answerRequest seals the requested secrets, and sends them to the queue of the agent that the request names. An agent
+// that pretends to be another agent therefore receives nothing.
 func (s *secretServer) answer(request *message.Envelope) {
 	m := s.m
 	want := request.Body.(*message.SecretWant)
@@ -94,7 +94,7 @@ func (s *secretServer) answer(request *message.Envelope) {
 	}
 }
 
-// valueFor returns the value of a secret if the recipes of a machine need it.
+// valueFor returns the value of a secret, or an error unless the recipes on the machine need it.
 func (s *secretServer) valueFor(app App, machine string, id message.SecretID) (string, error) {
 	owner := app
 	if id.App != app.Name {
@@ -113,7 +113,8 @@ func (s *secretServer) valueFor(app App, machine string, id message.SecretID) (s
 	return s.m.cfg.InstanceSecret(id.App, uses)
 }
 
-// uses returns the variables of an application that contain secrets, by reference.
+// secretUses returns the variables of an application that contain secrets, by reference. The result is cached until the
+// model changes.
 func (s *secretServer) uses(app App) map[string][]model.SecretUse {
 	if app.Graph == nil {
 		return nil
@@ -131,7 +132,8 @@ func (s *secretServer) uses(app App) map[string][]model.SecretUse {
 	return index.uses
 }
 
-// needs reports whether recipes on a machine get a variable of an application, which may be another one.
+// machineNeedsSecret reports whether any recipe on a machine of app gets the variable that u describes. The variable
+// belongs to owner, which may be another application.
 func needs(app App, machine string, owner App, u model.SecretUse) bool {
 	g := app.Graph
 	bound := slices.Contains(app.Bindings[owner.ExportsPrefix], owner.Name)

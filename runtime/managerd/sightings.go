@@ -15,36 +15,37 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// SilentAfter is how long a machine may be silent before users see why that may be.
+// SilentAfter is how long a machine may be silent before users are shown possible reasons.
 const SilentAfter = 2 * time.Minute
 
 const (
 	consolePause        = 30 * time.Second // before a console is read again; it doubles
 	longestConsolePause = 10 * time.Minute
-	consoleLines        = 6   // that are kept
-	consoleColumns      = 200 // of each
+	consoleLines        = 6   // the number of lines that are kept
+	consoleColumns      = 200 // the number of characters that are kept of each line
 )
 
-// AwaitingAgent is the activity of a machine that is set up.
+// AwaitingAgent is the activity of a machine that has been set up.
 const AwaitingAgent = "waiting for its agent"
 
-// BeingStarted is the activity of a machine that was stopped.
+// BeingStarted is the activity of a stopped machine that is being started.
 const BeingStarted = "being started"
 
-// Sighting is what this process last saw of a machine. It is not stored, because a new manager queries all machines.
+// Sighting is the last observation that this process has made of a machine. It is not stored, because a new manager
+// queries all machines.
 type Sighting struct {
 	ID, Address string    // see target.Machine
-	Activity    i18n.Text // what its creation waits for, for users
+	Activity    i18n.Text // what the machine's creation waits for, for users
 	SetUp       bool      // the activity is AwaitingAgent
-	Since       time.Time // when the activity began
-	PoweredOn   time.Time // when its target last started it after a stop
-	Console     []string  // its last lines, once the machine is silent for SilentAfter
+	Since       time.Time // when the activity started
+	PoweredOn   time.Time // when the target last started the machine after a stop
+	Console     []string  // the last console lines, after SilentAfter without a heartbeat
 }
 
-// Sighting returns what was last seen of a machine, without a call to its target; the zero value for nothing.
+// Sighting returns the last observation of a machine without calling its target, or the zero value if there is none.
 func (m *Manager) Sighting(key target.Key) Sighting { return m.machines.seen.of(key) }
 
-// sightings are those of all machines. The zero value is ready.
+// sightings holds the last observations of all machines. The zero value is ready to use.
 type sightings struct {
 	mu      sync.Mutex
 	all     map[target.Key]Sighting
@@ -76,7 +77,7 @@ func (s *sightings) forget(key target.Key) {
 	delete(s.all, key)
 }
 
-// locate records where a machine is.
+// recordLocation records the id and the address of a machine, unless its phase is unknown.
 func (s *sightings) locate(key target.Key, seen target.Machine) {
 	if seen.Phase != target.Unknown {
 		s.change(key, func(one *Sighting) {
@@ -86,7 +87,7 @@ func (s *sightings) locate(key target.Key, seen target.Machine) {
 	}
 }
 
-// advance records a step of the creation of a machine.
+// recordProgress records a step in the creation of a machine.
 func (s *sightings) advance(key target.Key, p target.Progress, now time.Time) {
 	s.locate(key, p.Machine)
 
@@ -103,7 +104,7 @@ func (s *sightings) advance(key target.Key, p target.Progress, now time.Time) {
 	})
 }
 
-// activityOf returns what the creation of a machine waits for.
+// activityOf returns the activity that users see for a step in the creation of a machine.
 func activityOf(p target.Progress) i18n.Text {
 	switch m := p.Machine; {
 	case p.Act == target.ActDone:
@@ -119,7 +120,8 @@ func activityOf(p target.Progress) i18n.Text {
 	return "being created"
 }
 
-// watchConsole reads the console of a machine after SilentAfter, and again for as long as its agent is silent.
+// watchConsole reads the console of a machine in the background, first after SilentAfter and then repeatedly for as
+// long as its agent is silent.
 func (w *machineWorkers) watchConsole(life context.Context, m manager.Machine) {
 	key := w.key(m)
 
@@ -148,7 +150,7 @@ func (w *machineWorkers) watchConsole(life context.Context, m manager.Machine) {
 	})
 }
 
-// readConsole returns the last lines of the console of a machine, without its secrets; nil if there are none.
+// readConsole returns the last lines of a machine's console with secrets masked, or nil if there are none.
 func (w *machineWorkers) readConsole(ctx context.Context, m manager.Machine) []string {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
@@ -167,7 +169,7 @@ func (w *machineWorkers) readConsole(ctx context.Context, m manager.Machine) []s
 	return lastLines(h.mask(text))
 }
 
-// escapes matches the control sequences and the operating system commands of ECMA-48.
+// escapeSequences matches the control sequences and the operating system commands of ECMA-48.
 var escapes = regexp.MustCompile(`\x1b(\[[0-?]*[ -/]*[@-~]|\][^\a\x1b\n]*(\a|\x1b\\)?)`)
 
 // lastLines returns the last lines of a console that are not blank, as plain text.

@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
-// Other describes another broker, see Manager.Switch.
+// Other describes the broker to switch to; see Manager.Switch.
 type Other struct {
 	Bus      bus.Opener
 	Broker   bus.Settings // what agents get in their settings
@@ -27,15 +27,15 @@ type Other struct {
 	// Patient keeps the old broker until the last agent uses the new one. Agents that missed the deadline are
 	// informed again. Machines may be created or terminated meanwhile.
 	Patient bool
-	// Proved is called when the new broker works, before any agent is informed. An error cancels the switch. It may
-	// be nil.
+	// Proved is called once the new broker is known to work, before any agent is informed. An error cancels the switch.
+	// It may be nil.
 	Proved func() error
 }
 
 // brokerAccess describes how agents connect to the broker.
 type brokerAccess struct {
 	settings bus.Settings
-	accounts bus.Accounts // nil: agents share the credentials of settings
+	accounts bus.Accounts // if nil, all agents share the credentials in settings
 }
 
 func (w *machineWorkers) brokerAccess() brokerAccess {
@@ -50,23 +50,23 @@ func (w *machineWorkers) setBrokerAccess(to brokerAccess) {
 	w.broker = to
 }
 
-// machine is a machine whose agent must switch to the new broker.
+// agentRef identifies a machine whose agent must switch to the new broker.
 type machine struct {
 	app, path string
 	key       target.Key
 }
 
-// brokerSwitch is the state of a switch in progress. Guarded by the manager's mu.
+// brokerSwitch is the state of a broker switch in progress. It is guarded by the manager's mu.
 type brokerSwitch struct {
-	settings map[message.Target]map[string]string // for each agent, with its secrets
-	ended    map[string]manager.Finished          // by the id of the Do
-	news     chan struct{}                        // has a buffer of one
+	settings map[message.Target]map[string]string // the new settings of each agent, including secrets
+	ended    map[string]manager.Finished          // the agents' answers, by operation id
+	news     chan struct{}                        // signals a new result; has a buffer of one
 }
 
-// settleLimit limits how long the old broker may take to deliver its remaining messages.
+// oldBrokerTimeout limits how long the old broker may take to deliver its remaining messages.
 const settleLimit = 10 * time.Second
 
-// dial connects to the broker, with a replaceable connection if the configuration is Switchable (MS-40).
+// openBus connects to the broker. The connection is replaceable if Config.Switchable is set (MS-40).
 func (m *Manager) dial() (err error) {
 	id := bus.Identity{Domain: m.cfg.Domain}
 
@@ -83,18 +83,18 @@ func (m *Manager) dial() (err error) {
 	return err
 }
 
-// Switch changes to another broker while everything runs (MS-90, MG-63). It tests the new broker with a message to
-// itself and creates the accounts of the agents there. Then it informs the agents over the old broker, waits for them
-// on both brokers, and closes the old connection.
+// Switch moves the deployment to another broker while everything keeps running (MS-90, MG-63). It tests the new broker
+// with a message to itself, and creates the agents' accounts there. It then informs the agents over the old broker,
+// waits for them on both brokers, and closes the old connection.
 //
-// After an error nothing has changed, unless the manager was closed meanwhile. Once agents are informed, the end of
-// ctx does not cancel the switch.
+// After an error nothing has changed, unless the manager was closed meanwhile. Once agents have been informed,
+// cancelling ctx no longer stops the switch.
 //
-// lost lists the machines whose agents did not connect in time, as "application /path". They are in PROBLEM because
-// of "messaging" until a heartbeat arrives. A patient switch loses none.
+// lost lists the machines whose agents did not connect in time, as "application /path". They are in PROBLEM, with the
+// reason "messaging", until a heartbeat arrives. A patient switch loses no machine.
 //
-// Equal settings change nothing (MS-41). The switch is refused while a machine is being created or terminated, unless
-// it is patient.
+// If the settings are the same as before, Switch does nothing (MS-41). Unless it is patient, a switch is refused while
+// a machine is being created or terminated.
 func (m *Manager) Switch(ctx context.Context, to Other) (lost []string, err error) {
 	if m.other == nil {
 		return nil, i18n.Errorf("switch the broker: Config.Switchable is not set")
@@ -141,7 +141,7 @@ func (m *Manager) Switch(ctx context.Context, to Other) (lost []string, err erro
 		missed = nil
 	}
 
-	if m.stopped() { // Close ends both transports
+	if m.stopped() { // Close closes both connections
 		return nil, m.over()
 	}
 
@@ -152,7 +152,8 @@ func (m *Manager) Switch(ctx context.Context, to Other) (lost []string, err erro
 	return m.lose(ctx, missed), nil
 }
 
-// prove connects to the new broker, sends a message through it, then calls Proved.
+// testNewBroker connects to the new broker, sends a test message through it, and then calls to.Proved. If Proved fails,
+// it returns to the old broker.
 func (m *Manager) prove(ctx context.Context, to Other) error {
 	proof, cancel := context.WithTimeout(ctx, to.Within)
 	defer cancel()
@@ -176,7 +177,8 @@ func (m *Manager) reportProgress(text i18n.Text) {
 	m.feed.Publish(feed.Event{What: feed.Said, Text: text})
 }
 
-// runningAgents returns the machines with a running agent.
+// runningAgents returns the machines that have a running agent. Unless patient is set, it fails if a machine is being
+// created or terminated.
 func (m *Manager) runningAgents(patient bool) (list []machine, err error) {
 	for _, a := range m.Apps() {
 		for _, s := range a.Statuses {
@@ -197,7 +199,8 @@ func (m *Manager) machine(a App, s manager.Status) machine {
 	return machine{a.Name, s.Path, target.Key{Domain: m.cfg.Domain, App: a.Name, Scope: s.Path, Gen: s.Gen}}
 }
 
-// begin creates the accounts of the agents on the new broker and stores the settings that each agent will get.
+// beginSwitch marks a switch as in progress, creates the agents' accounts on the new broker, and stores the settings
+// that each agent will get. It fails if another switch is in progress.
 func (m *Manager) begin(ctx context.Context, to brokerAccess, list []machine) error {
 	mv := &brokerSwitch{
 		settings: map[message.Target]map[string]string{},
@@ -226,7 +229,7 @@ func (m *Manager) begin(ctx context.Context, to brokerAccess, list []machine) er
 	return nil
 }
 
-// prepareAgent creates the account of an agent on another broker and stores the settings that the agent will get.
+// prepareAgent creates the account of an agent on the new broker, and stores the settings that the agent will get.
 func (m *Manager) prepareAgent(ctx context.Context, to brokerAccess, x machine) error {
 	if err := m.machines.admit(ctx, to, x.key); err != nil {
 		return err
@@ -249,14 +252,15 @@ func (m *Manager) prepareAgent(ctx context.Context, to brokerAccess, x machine) 
 	return nil
 }
 
+// endSwitch marks the broker switch as finished.
 func (m *Manager) done() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.move = nil
 }
 
-// switchAgents informs agents of the new broker, then waits until they connect. It returns those that did not
-// connect. told is false when there were agents but none could be informed.
+// switchAgents informs agents of the new broker, and then waits until they connect. It returns the agents that did not
+// connect. informed is false if there were agents but none could be informed.
 func (m *Manager) switchAgents(
 	ctx context.Context, list []machine, within time.Duration,
 ) (missed []machine, told bool) {
@@ -270,7 +274,8 @@ func (m *Manager) switchAgents(
 	return append(missed, m.await(ctx, waits, deadline)...), true
 }
 
-// announce informs every agent over the old broker. lost are those that could not be informed.
+// announceSwitch informs each agent over the old broker. It returns the informed agents by operation id, and the agents
+// that could not be informed.
 func (m *Manager) announce(
 	ctx context.Context, list []machine, deadline time.Time,
 ) (waits map[string]machine, lost []machine) {
@@ -288,8 +293,8 @@ func (m *Manager) announce(
 	return waits, lost
 }
 
-// await waits until every agent has answered over the new broker. lost are those that did not answer or cannot use
-// it.
+// awaitSwitchedAgents waits until every agent has answered over the new broker, or until the deadline. It returns the
+// agents that did not answer or cannot use the new broker.
 func (m *Manager) await(ctx context.Context, waits map[string]machine, deadline time.Time) (lost []machine) {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
@@ -339,14 +344,14 @@ func (m *Manager) await(ctx context.Context, waits map[string]machine, deadline 
 	return lost
 }
 
-// settle closes the connection that is no longer used.
+// closeUnusedConnection closes the broker connection that is no longer used.
 func (m *Manager) settle(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), settleLimit)
 	defer cancel()
 	return m.other.Settle(ctx)
 }
 
-// lose reports the agents that did not connect to the state machine.
+// markAgentsLost tells the state machine about the agents that did not connect, and returns their sorted names.
 func (m *Manager) lose(ctx context.Context, list []machine) (lost []string) {
 	for _, x := range list {
 		lost = append(lost, x.app+" "+x.path)
@@ -359,7 +364,8 @@ func (m *Manager) lose(ctx context.Context, list []machine) (lost []string) {
 	return lost
 }
 
-// answered records the result of an announcement. The event loop calls it.
+// recordSwitchResult records the result of an operation while a switch is in progress, because it may be an agent's
+// answer. The event loop calls it.
 func (m *Manager) answered(e manager.Finished) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -376,7 +382,8 @@ func (m *Manager) answered(e manager.Finished) {
 	}
 }
 
-// publishOnBus publishes a message. A MessagingSwitch gets its settings here and is sent over both brokers.
+// publishOnBus publishes a message. It fills in the settings of a MessagingSwitch, and sends that message over both
+// brokers.
 func (m *Manager) publishOnBus(p fsm.Publish) error {
 	announced, ok := p.Msg.Body.(*message.MessagingSwitch)
 	if !ok || m.other == nil {

@@ -12,14 +12,15 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// The times of a query for figures, from when it was sent.
+// These durations count from the moment at which a usage query was sent.
 const (
-	usageShared = time.Second      // other clients get the same answer
-	usageWait   = 2 * time.Second  // clients wait for it
-	usageRetry  = 15 * time.Second // a silent agent gets no other one
+	usageShared = time.Second      // other clients get the same answer for this long
+	usageWait   = 2 * time.Second  // clients wait this long for the answer
+	usageRetry  = 15 * time.Second // a silent agent gets no new query for this long
 )
 
-// usageQueries has the last query for each agent. It works beside the state machine. The zero value is ready.
+// usageQueries holds the last usage query for each agent. It works outside the state machine. The zero value is ready
+// to use.
 type usageQueries struct {
 	mu   sync.Mutex
 	last map[message.Target]*usageQuery
@@ -32,7 +33,7 @@ type usageQuery struct {
 	report   *message.UsageReport // set before answered is closed
 }
 
-// Usage asks the agents of an application for their figures. Those that do not answer in time are left out.
+// Usage asks the agents of an application for their resource usage. Agents that do not answer in time are left out.
 func (m *Manager) Usage(ctx context.Context, name string) api.Usage {
 	app, _ := m.App(name)
 	return m.usage.collect(ctx, app, func(to message.Target, corr string) error {
@@ -50,6 +51,8 @@ func (m *Manager) Usage(ctx context.Context, name string) api.Usage {
 	})
 }
 
+// collect queries each connected agent of an application through send, or reuses a recent query, and merges the answers
+// by instance path.
 func (u *usageQueries) collect(ctx context.Context, app App, send func(message.Target, string) error) api.Usage {
 	u.expire()
 
@@ -88,6 +91,7 @@ func (u *usageQueries) collect(ctx context.Context, app App, send func(message.T
 	return usage
 }
 
+// dropExpired forgets the queries whose answer is outdated, or that may be sent again.
 func (u *usageQueries) expire() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -96,6 +100,7 @@ func (u *usageQueries) expire() {
 	})
 }
 
+// queryFor returns the current query for an agent. If isNew is true, it was just created, and the caller must send it.
 func (u *usageQueries) queryFor(agent message.Target) (q *usageQuery, isNew bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -112,7 +117,7 @@ func (u *usageQueries) queryFor(agent message.Target) (q *usageQuery, isNew bool
 	return u.last[agent], isNew
 }
 
-// await returns the answer; an empty one if it is late.
+// awaitReport waits for the answer to the query. It returns an empty report if the answer is late.
 func (q *usageQuery) await(ctx context.Context) *message.UsageReport {
 	select {
 	case <-q.answered:
@@ -128,7 +133,8 @@ func (q *usageQuery) await(ctx context.Context) *message.UsageReport {
 	}
 }
 
-// take reports whether a message from the bus has figures.
+// handleReport passes a usage report to the query that waits for it. It returns false if the message is not a usage
+// report.
 func (u *usageQueries) take(m *message.Envelope) bool {
 	report, ok := m.Body.(*message.UsageReport)
 	if !ok {

@@ -24,7 +24,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// showStored makes the first snapshots, from the journal alone.
+// initViews creates the first snapshots from the journal alone, so the states on existing machines are marked as
+// unknown.
 func (m *Manager) showStored() {
 	m.show()
 	for name, a := range m.views {
@@ -32,11 +33,12 @@ func (m *Manager) showStored() {
 	}
 }
 
-// measureEvery is how often snapshots get the values of probes, however many reports arrive.
+// probeRefreshInterval is how often the snapshots get the values of probes, however many reports arrive.
 const measureEvery = time.Second
 
-// show updates the snapshots of changed applications. The event loop calls it after each batch of steps, because only
-// it may read the state machine. Readers do not wait meanwhile.
+// updateViews updates the snapshots of the applications that have changed, wakes up the callers of Wait, and queues the
+// readable copies. The event loop calls it after each batch of steps, because only the loop may read the state machine.
+// Readers are not blocked meanwhile.
 func (m *Manager) show() {
 	names := m.store.state.Apps()
 	damaged := m.store.state.DamagedApps()
@@ -98,7 +100,8 @@ func (m *Manager) show() {
 	m.offer()
 }
 
-// requested returns the properties of the machines of an application, by path; nil if it has none.
+// requestedProperties returns the properties with which the machines of an application were requested, by path. It
+// returns nil if there are no machines.
 func (m *Manager) requested(name string, statuses []manager.Status) (all map[string]map[string]string) {
 	for i := range statuses {
 		if !statuses[i].Machine {
@@ -129,7 +132,7 @@ func (m *Manager) Apps() []App {
 	return list
 }
 
-// App returns one application; false when it does not exist.
+// App returns the snapshot of an application, and false if the application does not exist.
 func (m *Manager) App(name string) (App, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -137,7 +140,8 @@ func (m *Manager) App(name string) (App, bool) {
 	return a, ok
 }
 
-// Snapshot returns an application with the revision of the last event that it includes. It includes no later one.
+// Snapshot returns the snapshot of an application, and the revision of the last event that it includes. It includes no
+// later event.
 func (m *Manager) Snapshot(name string) (a App, revision uint64) {
 	m.committing.Lock()
 	defer m.committing.Unlock()
@@ -145,7 +149,7 @@ func (m *Manager) Snapshot(name string) (a App, revision uint64) {
 	return a, m.feed.Revision()
 }
 
-// SnapshotWithHistory is Snapshot with a number of the records up to that revision, the newest first.
+// SnapshotWithHistory is like Snapshot, but also returns up to limit history records up to that revision, newest first.
 func (m *Manager) SnapshotWithHistory(name string, limit int) (a App, revision uint64, h []store.Record, err error) {
 	m.committing.Lock()
 	a, _ = m.App(name)
@@ -161,8 +165,8 @@ func (m *Manager) SnapshotWithHistory(name string, limit int) (a App, revision u
 	return a, revision, h, err
 }
 
-// Wait waits until a condition holds for an application. For an application that does not exist, the condition gets
-// the zero App. It is evaluated after every change, on the caller's goroutine.
+// Wait waits until a condition is true for an application. If the application does not exist, the condition gets the
+// zero App. It is evaluated after every change, on the caller's goroutine.
 func (m *Manager) Wait(ctx context.Context, name string, holds func(App) bool) error {
 	for {
 		m.mu.Lock()
@@ -184,7 +188,7 @@ func (m *Manager) Wait(ctx context.Context, name string, holds func(App) bool) e
 	}
 }
 
-// over returns the error for calls after the manager stopped.
+// stoppedError returns the error for calls that are made after the manager has stopped.
 func (m *Manager) over() error {
 	if m.endCause != nil {
 		return i18n.Errorf("the manager stopped: %w", m.endCause)
@@ -192,23 +196,24 @@ func (m *Manager) over() error {
 	return i18n.Errorf("the manager stopped")
 }
 
-// exportEvery is the minimum interval between writes of readable copies (MG-50).
+// exportInterval is the minimum interval between two writes of readable copies (MG-50).
 const exportEvery = 200 * time.Millisecond
 
-// copies are readable files for users about changed applications and targets.
+// exportBatch is a set of changes to the readable copies, which are the files that show the stored applications and
+// targets to users.
 type copies struct {
 	files []store.File
-	gone  []string // folders
+	gone  []string // the folders to remove
 }
 
-// The folders of readable copies.
+// These are the folders of the readable copies.
 const (
 	ofApps    = "applications/"
 	ofTargets = "targets/"
 )
 
-// exported finds the readable copies that an earlier process wrote, so that outdated ones are removed and others are
-// updated.
+// findExistingCopies records the readable copies that a previous process wrote, so that obsolete copies are removed and
+// the others are updated.
 func (m *Manager) exported() {
 	m.retarget = true
 
@@ -224,8 +229,8 @@ func (m *Manager) exported() {
 	}
 }
 
-// readable returns the copies that changed since the last call. Only the event loop calls it, or halt after the loop
-// has ended.
+// takeChangedCopies returns the readable copies that have changed since the last call, and marks them as written. Only
+// the event loop calls it, or stopGoroutines after the loop has stopped.
 func (m *Manager) readable() (c copies) {
 	there := map[string]bool{}
 	for name, a := range m.views {
@@ -256,8 +261,8 @@ func (m *Manager) readable() (c copies) {
 	return c
 }
 
-// public returns the properties of a target without secrets. If the handler is unknown, only the names of the keys
-// identify secrets.
+// publicProperties returns the properties of a target with the secrets masked. If the handler is unknown, secrets are
+// only recognised by the names of their keys.
 func (m *Manager) public(t manager.Target) map[string]string {
 	var about target.Description
 	if h, err := m.cfg.Targets.Handler(t.Properties["handler"]); err == nil {
@@ -266,8 +271,8 @@ func (m *Manager) public(t manager.Target) map[string]string {
 	return about.Public(t.Properties)
 }
 
-// retargets reports whether a step may have changed the readable copies of targets: their definitions, associations
-// or machines.
+// affectsTargets reports whether a step may have changed the readable copies of targets: their definitions,
+// associations or machines.
 func retargets(s eventloop.Step) bool {
 	return slices.ContainsFunc(s.Effects, func(e fsm.Effect) bool {
 		switch e.(type) {
@@ -283,7 +288,8 @@ func retargets(s eventloop.Step) bool {
 	})
 }
 
-// offer passes copies to the goroutine that writes them. If it is busy, a later batch does that.
+// queueExport passes the changed readable copies to the goroutine that writes them. If that goroutine is busy, a later
+// call passes them.
 func (m *Manager) offer() {
 	if len(m.exports) > 0 {
 		return
@@ -294,7 +300,7 @@ func (m *Manager) offer() {
 	}
 }
 
-// export writes readable copies until ctx ends.
+// runExporter writes the queued readable copies until ctx is cancelled.
 func (m *Manager) export(ctx context.Context) {
 	for retry.Sleep(ctx, exportEvery) == nil {
 		select {
@@ -306,6 +312,7 @@ func (m *Manager) export(ctx context.Context) {
 	}
 }
 
+// writeCopies writes and removes the readable copies of a batch. Errors are only logged.
 func (m *Manager) write(c copies) {
 	if len(c.files) > 0 {
 		if err := m.store.Export(c.files); err != nil {
@@ -320,7 +327,7 @@ func (m *Manager) write(c copies) {
 	}
 }
 
-// exportLast writes the remaining copies after the event loop has ended.
+// exportRemaining writes the remaining readable copies after the event loop has stopped.
 func (m *Manager) exportLast() {
 	select {
 	case c := <-m.exports:
@@ -330,11 +337,11 @@ func (m *Manager) exportLast() {
 	m.write(m.readable())
 }
 
-// Templates returns all templates, including damaged ones (MG-53). It waits for one that is being loaded, because the
-// feed reports that before its files are in place.
+// Templates returns all templates, including damaged ones (MG-53). It waits for a template that is being loaded,
+// because the feed announces a template before its files are in place.
 func (m *Manager) Templates() []*template.Template { return m.templates.AllLoaded() }
 
-// Template returns one that is loaded and not damaged, without waiting.
+// Template returns a template that is loaded and not damaged, without waiting.
 func (m *Manager) Template(id template.ID) (*template.Template, bool) { return m.templates.Find(id) }
 
 // Bus returns the connection to the broker, for example to show its state.

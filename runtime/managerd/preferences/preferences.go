@@ -1,4 +1,4 @@
-// Package preferences reads the file in which users set up messages, with the limits of rules.
+// Package preferences reads the file in which users configure e-mail, webhooks, alarms or the machine limit of rules.
 package preferences
 
 import (
@@ -21,10 +21,10 @@ import (
 // File is the file with the preferences, in the folder of an application.
 const File = config.PreferencesFile
 
-// Preferences are the values of a file. An invalid value is an error of the method that needs it.
+// Preferences are the values of a preferences file. An invalid value only causes an error in the method that needs it.
 type Preferences struct{ values *properties.Values }
 
-// In reports whether the application in a folder has preferences.
+// In reports whether the application in dir has a preferences file.
 func In(dir string) bool {
 	_, err := os.Stat(path(dir))
 	return err == nil
@@ -32,7 +32,7 @@ func In(dir string) bool {
 
 func path(dir string) string { return filepath.Join(dir, filepath.FromSlash(File)) }
 
-// Read reads the preferences in the folder of an application. Without the file, there are none.
+// Read reads the preferences in the folder of an application. If the file does not exist, the preferences are empty.
 func Read(dir string) (Preferences, error) {
 	v, err := config.Preferences(os.DirFS(cmp.Or(dir, ".")))
 	if err != nil {
@@ -45,7 +45,7 @@ func Read(dir string) (Preferences, error) {
 // Parse returns the preferences in a text.
 func Parse(text string) Preferences { return Preferences{config.ParsePreferences(text)} }
 
-// All returns the values by key, also those of unknown keys.
+// All returns all values by key, including the values of unknown keys.
 func (p Preferences) All() map[string]string { return p.values.Map }
 
 // value returns the value of a key, or its default.
@@ -53,7 +53,7 @@ func (p Preferences) value(key string) string {
 	return cmp.Or(p.values.Map[key], targetkeys.Default(targetkeys.Preferences, key))
 }
 
-// list returns the values of a key that are separated by commas, each once.
+// listValue splits the value of a key at commas, and drops empty items and duplicates.
 func (p Preferences) list(key string) (values []string) {
 	for v := range strings.SplitSeq(p.value(key), ",") {
 		v = strings.TrimSpace(v)
@@ -64,11 +64,11 @@ func (p Preferences) list(key string) (values []string) {
 	return values
 }
 
-// flag returns the value of a key that is true or false.
+// boolValue reports whether the value of a key is "true".
 func (p Preferences) flag(key string) bool { return p.value(key) == "true" }
 
-// Mail returns how messages are sent. files is for messages that are written instead. resolve returns the password that
-// a reference such as ${secret:mail} stands for.
+// Mail returns the sender for e-mails. files is the transport to use if the preferences ask for messages to be written
+// to files. resolve returns the password that a reference such as ${secret:mail} stands for.
 func (p Preferences) Mail(files mail.Folder, resolve func(string) (string, error)) (mail.Sender, error) {
 	by := mail.Sender{From: p.value("mail.from"), To: p.list("email.default.recipients")}
 	by.Optional = p.value("email.on-failure") == "continue"
@@ -111,7 +111,7 @@ func (p Preferences) Mail(files mail.Folder, resolve func(string) (string, error
 	return by, nil
 }
 
-// Webhook returns the webhook whose URL is the value of a key. resolve is as for Mail.
+// Webhook returns the webhook whose URL is the value of a key. resolve replaces references to secrets in the URL.
 func (p Preferences) Webhook(key string, resolve func(string) (string, error)) (h webhook.Hook, err error) {
 	h = webhook.Hook{Escape: p.flag("webhook.escape"), Optional: p.value("webhook.on-failure") == "continue"}
 
@@ -119,7 +119,7 @@ func (p Preferences) Webhook(key string, resolve func(string) (string, error)) (
 		return h, err
 	}
 
-	if p.values.Valid(key) == "" { // the finding about an invalid value could show it
+	if p.values.Valid(key) == "" { // the finding for an invalid URL is not used, because it could reveal the URL
 		return h, i18n.Errorf("%s has no valid URL for this key", File)
 	}
 
@@ -132,14 +132,14 @@ func (p Preferences) AlarmRecipients() ([]string, error) {
 	return p.list("alarm.recipients"), p.values.ErrOf("alarm.recipients")
 }
 
-// Limits returns the limits of machines; false if the file sets none.
+// Limits returns the limit on the number of machines. set is false if the file does not set one.
 func (p Preferences) Limits() (limits manager.SetLimits, set bool, err error) {
 	const limit, strict = "autonomic.maximum.vm.number", "autonomic.strict.maximum.vm.number"
 	if err := p.values.ErrOf(limit, strict); err != nil || p.value(limit) == "" {
 		return limits, false, err
 	}
 
-	n, _ := strconv.Atoi(p.value(limit)) // the reader has checked it
+	n, _ := strconv.Atoi(p.value(limit)) // already validated when the file was read
 	if n < 0 {
 		return limits, true, nil
 	}

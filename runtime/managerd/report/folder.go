@@ -14,27 +14,28 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// suffix is the file extension of templates.
+// templateExt is the file extension of templates.
 const suffix = ".tpl"
 
-// Folder keeps documents up to date: one for each template in a folder and each application. Only one goroutine may
-// use it.
+// Folder keeps documents up to date: one for each template in a folder and each application. It is not safe for
+// concurrent use.
 type Folder struct {
-	// Templates is the folder of templates for every application. A subfolder with the name of an application holds
-	// templates for that application only (MG-81).
+	// Templates is the folder with the templates for all applications. A subfolder that is named after an application
+	// holds templates for that application only (MG-81).
 	Templates string
 	// Output is the folder for documents. Their path is APPLICATION/NAME unless the template sets another one.
 	// Nothing is written outside of Output (MG-82).
 	Output string
 
 	done map[document]state
-	apps map[string]bool // that have documents
+	apps map[string]bool // the applications that may have documents
 }
 
 // document identifies a document by application and template.
 type document struct{ app, template string }
 
-// state is the input of the last version of a document, with the last reported error.
+// documentState identifies the input from which a document was last generated, and holds the last error that was
+// reported for it.
 type state struct {
 	version  uint64
 	modified time.Time
@@ -42,8 +43,8 @@ type state struct {
 	told     string
 }
 
-// Adopt notes that an application may have documents from an earlier process. Refresh removes them once the
-// application is deleted, even if it has never seen the application.
+// Adopt records that an application may have documents from a previous process. Refresh then removes them once the
+// application is deleted, even if Refresh has never seen the application.
 func (f *Folder) Adopt(app string) {
 	if f.apps == nil {
 		f.apps = map[string]bool{}
@@ -52,8 +53,8 @@ func (f *Folder) Adopt(app string) {
 	f.apps[app] = true
 }
 
-// Refresh writes the documents whose template or application changed since the last call, and removes those of
-// deleted applications (MG-83). It returns the errors that it has not returned before. An error does not stop the
+// Refresh writes the documents whose template or application has changed since the last call, and removes the documents
+// of deleted applications (MG-83). It only returns errors that it has not returned before. An error does not affect the
 // other documents (MG-84).
 func (f *Folder) Refresh(apps []App) []error {
 	if f.done == nil {
@@ -83,7 +84,7 @@ func (f *Folder) Refresh(apps []App) []error {
 	return errs
 }
 
-// dropDeleted removes the documents of the known applications that are not among apps.
+// removeDeletedApps removes the documents of the known applications that are not in apps.
 func (f *Folder) dropDeleted(apps []App) (errs []error) {
 	exists := map[string]bool{}
 	for _, app := range apps {
@@ -100,13 +101,14 @@ func (f *Folder) dropDeleted(apps []App) (errs []error) {
 	return errs
 }
 
-// template is a template file.
+// templateFile is a template in the folder of templates.
 type template struct {
 	name string // relative to the folder of templates
 	info fs.FileInfo
 }
 
-// templates returns the templates directly in a folder. A missing subfolder has none.
+// listTemplates returns the templates that are directly in a subfolder of dir, or in dir itself if subfolder is "". A
+// missing subfolder has no templates.
 func templates(dir, below string) (list []template, err error) {
 	entries, err := os.ReadDir(filepath.Join(dir, below))
 	if errors.Is(err, fs.ErrNotExist) && below != "" {
@@ -127,7 +129,7 @@ func templates(dir, below string) (list []template, err error) {
 	return list, err
 }
 
-// one writes one document, unless its input is unchanged.
+// refreshDocument writes one document, unless its input is unchanged. It returns errs with any new error appended.
 func (f *Folder) one(errs []error, app App, t template) []error {
 	d := document{app.Name, t.name}
 	now := state{version: app.Version, modified: t.info.ModTime(), size: t.info.Size()}
@@ -150,7 +152,8 @@ func (f *Folder) one(errs []error, app App, t template) []error {
 	return f.addError(errs, d, now, err)
 }
 
-// addError adds an error, unless it was returned before. The document is tried again when its input changes.
+// recordResult stores the state of a document, and appends err to errs unless the same error was returned last time. A
+// failed document is tried again when its input changes.
 func (f *Folder) addError(errs []error, d document, now state, err error) []error {
 	before := f.done[d].told
 	now.told = ""
@@ -165,6 +168,7 @@ func (f *Folder) addError(errs []error, d document, now state, err error) []erro
 	return errs
 }
 
+// writeDocument renders the named template for an application, and writes the result.
 func (f *Folder) write(app App, name string) (warnings []string, err error) {
 	text, err := os.ReadFile(filepath.Join(f.Templates, filepath.FromSlash(name)))
 	if err != nil {
@@ -186,7 +190,8 @@ func (f *Folder) write(app App, name string) (warnings []string, err error) {
 	return warnings, f.replace(filepath.FromSlash(to), []byte(out))
 }
 
-// place validates the path that a template sets for its document. It must be below the Output folder.
+// checkOutputPath validates the path that a template sets for its document, and returns it relative to the Output
+// folder. The path must be inside that folder.
 func (f *Folder) place(name string) (string, error) {
 	if filepath.IsAbs(name) {
 		base, err := filepath.Abs(f.Output)
@@ -207,7 +212,7 @@ func (f *Folder) place(name string) (string, error) {
 	return name, nil
 }
 
-// replace writes a document atomically, unless its content is unchanged.
+// writeIfChanged writes a document atomically, unless its content is unchanged.
 func (f *Folder) replace(name string, data []byte) error {
 	if err := os.MkdirAll(f.Output, 0o755); err != nil {
 		return err
@@ -235,7 +240,8 @@ func (f *Folder) replace(name string, data []byte) error {
 	return root.Rename(draft, name)
 }
 
-// drop removes the documents of a deleted application, except those whose template sets the path (MG-83).
+// removeDocuments removes the documents of a deleted application, except those whose template sets the path (MG-83). It
+// returns errs with any new error appended.
 func (f *Folder) drop(errs []error, app string) []error {
 	if err := os.RemoveAll(filepath.Join(f.Output, app)); err != nil {
 		return f.addError(errs, document{app: app}, state{}, err)

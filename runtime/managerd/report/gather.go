@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/mustache"
 )
 
-// App is the input of documents.
+// App is the application data from which documents are generated.
 type App struct {
 	Name, Description string
 	Version           uint64 // changes with every change of the application
@@ -21,10 +21,10 @@ type App struct {
 	Damaged           bool             // only its name is known; its documents stay unchanged
 }
 
-// belowKey is the key for the descendants of an instance. No template can use this name.
+// descendantsKey is the key under which an instance's descendants are stored. No template can refer to this name.
 const belowKey = "\x00below"
 
-// gather returns the values that templates can use.
+// templateValues returns the values that templates can use for an application.
 func gather(app App) mustache.Tree {
 	g := gatherer{
 		app:    app,
@@ -77,6 +77,7 @@ func gather(app App) mustache.Tree {
 	}
 }
 
+// valueBuilder builds the template values of an application's instances.
 type gatherer struct {
 	app    App
 	status map[string]*manager.Status
@@ -84,7 +85,8 @@ type gatherer struct {
 	byType mustache.Tree
 }
 
-// instance returns the values of an instance with its descendants. address is that of the machine that contains it.
+// instanceValues returns the values of an instance, including its descendants. address is the address of the machine
+// that contains the instance.
 func (g *gatherer) instance(above, address string, parent mustache.Tree, i *model.Instance) mustache.Tree {
 	path := above + "/" + i.Name
 	s := g.status[path]
@@ -132,7 +134,8 @@ func (g *gatherer) instance(above, address string, parent mustache.Tree, i *mode
 	return t
 }
 
-// link adds the values that need all instances: imports, and instances by type.
+// addCrossReferences adds the values that depend on all instances: it sets the imports of the instance t, and lists t
+// under each of its types.
 func (g *gatherer) link(t mustache.Tree) {
 	imports := []mustache.Tree{}
 	if s := g.status[mustache.Show(t["path"])]; s != nil {
@@ -153,8 +156,8 @@ func (g *gatherer) link(t mustache.Tree) {
 	}
 }
 
-// types returns the names of the component, of the components that it extends, and of its facets with those that they
-// extend.
+// typeNames returns the names of a component, of the components that it extends, of its facets, and of the facets that
+// they extend.
 func (g *gatherer) types(c *model.Component) []any {
 	var names []string
 	for _, super := range g.app.Graph.Supers(c) {
@@ -186,6 +189,7 @@ func variables(vars []model.Variable) []mustache.Tree {
 	return list
 }
 
+// sortedPairs converts a map to a list of name and value pairs, sorted by name.
 func pairs(data map[string]string) []mustache.Tree {
 	list := []mustache.Tree{}
 	for name, value := range data {

@@ -1,6 +1,5 @@
-// Package report creates documents about applications from templates.
-//
-// The language is a subset of Handlebars: that of recipe templates, plus each, if, unless, with, all and is-key.
+// The template language is a subset of Handlebars: the language of recipe templates, plus the blocks each, if, unless,
+// with, all and is-key.
 package report
 
 import (
@@ -12,7 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/mustache"
 )
 
-// comment matches the directives of a template: {{! roboconf-output: PATH }}, {{! roboconf-escape: html }}.
+// directivePattern matches the directives of a template, such as {{! roboconf-output: PATH }} and {{! roboconf-escape:
+// html }}.
 var comment = regexp.MustCompile(`\{\{!\s*roboconf-(output|escape):\s*(.*?)\s*\}\}`)
 
 // Directives returns the directives of a template by name: output, escape.
@@ -24,8 +24,8 @@ func Directives(template string) map[string]string {
 	return all
 }
 
-// Fill returns the document that a template gives for an application. Warnings name selectors that can never match.
-// An error means that the template is invalid (MG-84).
+// Fill renders a template for an application. The warnings name selectors that can never match. An error means that the
+// template is invalid (MG-84).
 func Fill(template string, app App) (text string, warnings []string, err error) {
 	f := filler{root: gather(app)}
 	l := mustache.Language{Blocks: map[string]mustache.Block{
@@ -43,11 +43,13 @@ func Fill(template string, app App) (text string, warnings []string, err error) 
 	return text, f.warnings, err
 }
 
+// renderer holds the state of one call to Fill.
 type filler struct {
 	root     mustache.Tree
 	warnings []string
 }
 
+// eachBlock implements {{#each}}: it renders the section for each item of a list.
 func each(s mustache.Section) error {
 	switch list := s.Find(s.Argument).(type) {
 	case []mustache.Tree:
@@ -68,7 +70,8 @@ func each(s mustache.Section) error {
 	return s.Otherwise()
 }
 
-// repeat renders a section for each item and adds the item's position in the list.
+// renderForEach renders a section for each item, with variables for the item's position in the list. For an empty list,
+// it renders the else part.
 func repeat(s mustache.Section, list []mustache.Tree) error {
 	if len(list) == 0 {
 		return s.Otherwise()
@@ -116,7 +119,8 @@ func with(s mustache.Section) error {
 	return s.With(value)
 }
 
-// isKey writes the value of the current variable if it has the given name. The content of the section is ignored.
+// isKeyBlock implements {{#is-key}}: it writes the value of the current variable if the variable has the given name.
+// The content of the section is ignored.
 func isKey(s mustache.Section) error {
 	if wanted, _ := unquote(s.Argument); mustache.Show(s.Find("name")) == wanted {
 		s.Write(mustache.Show(s.Find("value")))
@@ -124,7 +128,8 @@ func isKey(s mustache.Section) error {
 	return nil
 }
 
-// all repeats a section for the instances that match a selector: {{#all VM/Tomcat* installer="script"}}.
+// allBlock renders a section for each instance that matches a selector, as in {{#all VM/Tomcat* installer="script"}}.
+// Inside an instance, only its descendants are considered.
 func (f *filler) all(s mustache.Section) error {
 	selector, installer := arguments(s.Argument)
 	among, inside := s.Find(belowKey).([]mustache.Tree)
@@ -148,7 +153,7 @@ func (f *filler) all(s mustache.Section) error {
 	return repeat(s, found)
 }
 
-// arguments parses a selector, quoted or not, and an optional installer.
+// parseAllArguments parses the arguments of {{#all}}: a selector, which may be quoted, and an optional installer.
 func arguments(text string) (selector, installer string) {
 	const word = "installer="
 	for text = strings.TrimSpace(text); text != ""; text = strings.TrimSpace(text) {
@@ -164,7 +169,7 @@ func arguments(text string) (selector, installer string) {
 	return selector, installer
 }
 
-// unquote reads a quoted text, or the text up to the next space. rest is what follows.
+// cutWord splits off the first word of text: either a quoted string, or everything up to the next space.
 func unquote(text string) (value, rest string) {
 	if text != "" && (text[0] == '"' || text[0] == '\'') {
 		if value, rest, closed := strings.Cut(text[1:], text[:1]); closed {

@@ -7,15 +7,17 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/mustache"
 )
 
-// selector is a list of alternatives. Each is a path of type names.
+// selector selects the instances that match any of its alternatives.
 type selector []alternative
 
+// alternative is a path of type names. If rooted is set, the path must start at a root instance.
 type alternative struct {
 	rooted bool
 	types  []string // the last one is for the instance itself
 }
 
-// parseSelector parses a selector. wrong lists the alternatives with an empty element, which match nothing.
+// parseSelector parses a selector. problems lists the alternatives that have an empty element, and therefore match
+// nothing.
 func parseSelector(text string) (s selector, problems []string) {
 	if strings.TrimSpace(text) == "" {
 		text = "*"
@@ -62,8 +64,8 @@ func (a alternative) match(i mustache.Tree) bool {
 	return !a.rooted || i == nil
 }
 
-// isOf reports whether an instance has a type: its component, one that it extends, or a facet. A star in the pattern
-// matches any characters.
+// hasType reports whether one of an instance's types matches pattern. The types are its component, the components that
+// this extends, and its facets. A star in the pattern matches any characters.
 func isOf(i mustache.Tree, pattern string) bool {
 	types, _ := i["types"].([]any)
 	for _, t := range types {
@@ -77,5 +79,5 @@ func isOf(i mustache.Tree, pattern string) bool {
 	return false
 }
 
-// escaper escapes all special characters of path.Match except the star.
+// patternEscaper escapes all special characters of path.Match except the star.
 var escaper = strings.NewReplacer(`\`, `\\`, `?`, `\?`, `[`, `\[`)

@@ -36,7 +36,7 @@ func (s *Store) HasBlob(digest string) bool {
 	return err == nil
 }
 
-// PutBlob stores the content of a recipe file under its digest (MS-65). It does not write an existing one again.
+// PutBlob stores the content of a recipe file under its digest (MS-65). An existing file is not written again.
 func (s *Store) PutBlob(content io.Reader) (digest string, size int64, err error) {
 	dir := filepath.Join(s.dir, blobFolder)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -74,8 +74,8 @@ func (s *Store) PutBlob(content io.Reader) (digest string, size int64, err error
 	return digest, size, nil
 }
 
-// Blob reads up to n bytes of a file from offset on; total is the size of the file. The error is ErrNoBlob when it
-// does not exist.
+// Blob reads up to n bytes of a file, starting at offset. total is the size of the file. The error wraps ErrNoBlob if
+// the file does not exist.
 func (s *Store) Blob(digest string, offset int64, n int) (piece []byte, total int64, err error) {
 	path, err := s.blobPath(digest)
 	if err != nil {
@@ -104,8 +104,8 @@ func (s *Store) Blob(digest string, offset int64, n int) (piece []byte, total in
 	return piece, info.Size(), nil
 }
 
-// Sweep deletes the files that are not in wanted, see manager.Wanted. The caller must store new files and pass them
-// to the manager before it calls Sweep, because they would be deleted otherwise.
+// Sweep deletes the files whose digests are not in wanted; see manager.Wanted. New files must have been passed to the
+// manager before Sweep is called, because they would otherwise be deleted.
 func (s *Store) Sweep(wanted map[string]bool) (removed int, err error) {
 	root := filepath.Join(s.dir, blobFolder)
 	err = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
@@ -113,7 +113,7 @@ func (s *Store) Sweep(wanted map[string]bool) (removed int, err error) {
 			return nil
 		}
 
-		// files at the top are still being written
+		// Files directly in the root folder are still being written.
 		if err != nil || d.IsDir() || wanted[d.Name()] || filepath.Dir(path) == root {
 			return err
 		}

@@ -23,14 +23,16 @@ import (
 // program.
 var ErrDamaged = i18n.Errorf("it is damaged")
 
-// bbolt maps the file into memory and reads it in its own goroutine when it opens it. A damaged page then ends the
-// whole program with a panic or SIGBUS, which the caller cannot prevent. So this code first checks every page that
-// bbolt would read, and everything that bbolt assumes. The format is defined in bbolt's packages internal/common
-// (page.go, meta.go, bucket.go), and its README guarantees that it is stable. Numbers have the byte order of the
-// machine.
+// bbolt maps the file into memory, and reads it in its own goroutine while opening it. A damaged page then crashes the
+// whole program with a panic or SIGBUS, which the caller cannot catch. This code therefore first checks every page that
+// bbolt would read, and everything that bbolt assumes. The format is defined in bbolt's package internal/common
+// (page.go, meta.go, bucket.go), and its README guarantees that the format is stable. Numbers have the byte order of
+// the machine.
 const (
-	pageHead    = 16 // id, flags, count, overflow
-	elementSize = 16 // of a branch: position, size of the key, page; of a leaf: flags, position, sizes of key and value
+	pageHead = 16 // id, flags, count, overflow
+	// A branch element has a position, a key size and a page. A leaf element has flags, a position, and the sizes of
+	// the key and the value.
+	elementSize = 16
 	bucketHead  = 16 // first page, sequence
 	metaSize    = 64
 	metaMagic   = 0xED0CDAED
@@ -43,8 +45,8 @@ const (
 
 var order = binary.NativeEndian
 
-// checkFile checks a whole database while no process writes to it. A missing or empty file is a new database, unless
-// exports show that it had content.
+// checkFile checks the integrity of a whole database while no process writes to it. A missing or empty file counts as a
+// new database, unless exported files show that it had content.
 func checkFile(file string) error {
 	if info, err := os.Stat(file); err != nil || info.Size() == 0 {
 		if apps, _ := os.ReadDir(filepath.Join(filepath.Dir(file), "applications")); len(apps) > 0 {
@@ -59,7 +61,7 @@ func checkFile(file string) error {
 	}
 	defer f.Close()
 
-	// bbolt locks a database that is opened for reading, but does not read all pages. It does not unlock such a
+	// bbolt locks a database that is opened read-only, and does not read all pages then. It does not unlock such a
 	// database before it closes the file (DB.close in db.go).
 	var locked filelock.File
 	keep := func(name string, flag int, mode os.FileMode) (_ *os.File, err error) {
@@ -80,7 +82,7 @@ func checkFile(file string) error {
 	return cmp.Or(check(f), err)
 }
 
-// checker records which pages were read.
+// pageChecker checks the pages of a database, and remembers which pages it has read.
 type checker struct {
 	file     io.ReaderAt
 	pageSize uint64
@@ -89,10 +91,12 @@ type checker struct {
 	buckets  []string
 }
 
+// damagedError returns an error that wraps ErrDamaged.
 func damaged(format string, args ...any) error {
 	return i18n.Errorf("%w: %w", ErrDamaged, fmt.Errorf(format, args...))
 }
 
+// checkPages checks the meta record, all reachable pages and the required buckets of a database.
 func check(file io.ReaderAt) error {
 	meta := newestMeta(file)
 	if meta == nil {
@@ -106,7 +110,8 @@ func check(file io.ReaderAt) error {
 		seen:     map[uint64]bool{},
 	}
 
-	// bbolt maps as much memory as the file is long, and later uses free pages up to the end that the store names.
+	// bbolt only maps as much memory as the file is long, but later uses free pages up to the end that the meta record
+	// names.
 	if _, err := file.ReadAt(make([]byte, 1), int64(c.end*c.pageSize)-1); err != nil {
 		return damaged("it is shorter than its %d pages: %w", c.end, err)
 	}
@@ -130,9 +135,10 @@ func check(file io.ReaderAt) error {
 	return nil
 }
 
-// newestMeta returns the valid one of the two meta records: the newer one, unless its write was interrupted.
+// newestMeta returns the meta record that bbolt will use: the newer of the two, unless its write was interrupted. It
+// returns nil if neither is valid.
 func newestMeta(file io.ReaderAt) (newest []byte) {
-	// the second record is on the second page, whose position depends on the page size
+	// The second record is on the second page, whose position depends on the page size.
 	for at := int64(0); at <= 1<<24; at = max(1<<10, 2*at) {
 		b := make([]byte, pageHead+metaSize)
 		if _, err := file.ReadAt(b, at); err != nil {
@@ -154,7 +160,8 @@ func newestMeta(file io.ReaderAt) (newest []byte) {
 	return newest
 }
 
-// page reads a page with its overflow pages. Each page may be used once.
+// readPage reads and validates a page, including its overflow pages. kinds are the allowed page flags. It fails if a
+// page has already been read.
 func (c *checker) page(id uint64, kinds uint16) ([]byte, error) {
 	head := make([]byte, pageHead)
 
@@ -187,10 +194,11 @@ func (c *checker) page(id uint64, kinds uint16) ([]byte, error) {
 	return p, nil
 }
 
-// span is the range of keys of a page: from `from` on, before `before`; nil for no limit.
+// keyRange is the range of the keys in a page. from is inclusive and before is exclusive; nil means no limit.
 type span struct{ from, before []byte }
 
-// walk checks a page of a bucket and all pages below it. Only the root bucket, whose name is nil, contains buckets.
+// checkTree checks a page of a bucket and all pages below it. Only the root bucket, whose name is nil, contains
+// buckets.
 func (c *checker) walk(id uint64, keys span, bucket []byte) error {
 	p, err := c.page(id, branchPage|leafPage)
 	if err != nil {
@@ -222,6 +230,7 @@ func (c *checker) walk(id uint64, keys span, bucket []byte) error {
 	return nil
 }
 
+// checkLeaf checks the entries of a leaf page, and the buckets that they refer to.
 func (c *checker) leaf(id uint64, p []byte, keys span, bucket []byte) error {
 	list, err := elements(id, p, keys)
 	if err != nil {
@@ -229,7 +238,7 @@ func (c *checker) leaf(id uint64, p []byte, keys span, bucket []byte) error {
 	}
 
 	for _, e := range list {
-		holds := order.Uint32(e.head) != 0 // it is a bucket
+		holds := order.Uint32(e.head) != 0 // the entry is a bucket
 		switch {
 		case holds != (bucket == nil), holds && len(e.value) < bucketHead, !holds && !fits(bucket, e.key):
 			return damaged("page %d has unexpected content", id)
@@ -255,13 +264,13 @@ func (c *checker) leaf(id uint64, p []byte, keys span, bucket []byte) error {
 	return nil
 }
 
-// fits reports whether a key is valid in a bucket, because events and records are numbered.
+// isValidKey reports whether a key is valid in a bucket. Events and history records have 8-byte numbers as their keys.
 func fits(bucket, key []byte) bool { return bytes.Equal(bucket, metaBucket) || len(key) == 8 }
 
 // element is an entry of a page.
 type element struct{ head, key, value []byte }
 
-// elements returns the entries of a page. It checks that the keys are in order.
+// parseElements returns the entries of a page. It checks that their keys are in order and within the given range.
 func elements(id uint64, p []byte, keys span) ([]element, error) {
 	list := make([]element, order.Uint16(p[10:]))
 	for i := range list {

@@ -20,14 +20,14 @@ type Record struct {
 	Instance  string    `json:"instance,omitempty"`  // "" if it is not about an instance
 	Operation string    `json:"operation,omitempty"` // ID of the Do that caused it, if any
 	From      string    `json:"from,omitempty"`
-	To        string    `json:"to,omitempty"`     // of a change of state
+	To        string    `json:"to,omitempty"`     // From and To are set for a change of state
 	Text      i18n.Text `json:"text,omitempty"`   // description without secrets
 	Failed    bool      `json:"failed,omitempty"` // the change leaves a failure, or the operation is refused
 	Seq       uint64    `json:"-"`                // set by the store; newer records have higher numbers
 
-	Action status.Action `json:"action,omitzero"` // what was requested or changed; earlier versions wrote none
+	Action status.Action `json:"action,omitzero"` // what was requested or changed; missing in older records
 
-	Run manager.CommandRun `json:"run,omitzero"` // for the kind "command"; earlier versions wrote none
+	Run manager.CommandRun `json:"run,omitzero"` // for the kind "command"; missing in older records
 }
 
 // Query selects records. The zero value selects the newest ones.
@@ -54,7 +54,8 @@ func (q Query) takes(r Record) bool {
 	return true
 }
 
-// addHistory adds the history of steps and deletes the oldest records. It returns the number of records.
+// addHistory adds the history records of steps, and deletes the oldest records if there are too many. count is the
+// number of records before the call, and the result is the number afterwards.
 func (s *Store) addHistory(tx *bbolt.Tx, steps []Step, count int) (int, error) {
 	bucket := tx.Bucket(historyBucket)
 	bucket.FillPercent = 1
@@ -78,7 +79,7 @@ func (s *Store) addHistory(tx *bbolt.Tx, steps []Step, count int) (int, error) {
 		}
 	}
 
-	slack := s.o.History / 20 // delete many at once instead of one with each record
+	slack := s.o.History / 20 // records are deleted in batches, not one for each new record
 	if count <= s.o.History+slack {
 		return count, nil
 	}

@@ -15,12 +15,12 @@ import (
 // migration converts a store to the next format.
 type migration func(tx *bbolt.Tx) error
 
-// migrations returns all migrations: the first one converts format 1 to 2. The format of a new store is their number
-// plus one.
+// migrations returns all migrations; the first one converts format 1 to format 2. The current format is the number of
+// migrations plus one.
 func migrations() []migration { return nil }
 
-// migrate rejects a newer format. It converts an older one in a single transaction, after a backup of the file
-// (MG-52).
+// migrate brings the store to the current format, and creates the buckets of a new store. It rejects a newer format. An
+// older format is converted in a single transaction, after a backup of the file (MG-52).
 func (s *Store) migrate(steps []migration) error {
 	latest := uint64(len(steps) + 1)
 	found := uint64(0)
@@ -65,7 +65,7 @@ func (s *Store) migrate(steps []migration) error {
 	})
 }
 
-// backup copies the file to the same folder.
+// createBackup copies the database file within its folder. reason becomes part of the name of the copy.
 func (s *Store) backup(reason string) error {
 	name := fmt.Sprintf("%s.%s.%s", fileName, reason, time.Now().UTC().Format("20060102T150405.000000000"))
 	err := s.db.View(func(tx *bbolt.Tx) error { return tx.CopyFile(filepath.Join(s.dir, name), 0o600) })

@@ -27,9 +27,9 @@ type File struct {
 	Data []byte
 }
 
-// Readable returns the data of an application as files for users: descriptor, bindings, instances with their states.
-// The files are only an export and are never loaded. Readable only reads m, so it is fast. Write the files with Export
-// in another goroutine.
+// Readable returns the data of an application as files for users: its descriptor, its bindings, and its instances with
+// their states. The files are only an export, and are never loaded. Readable only reads m, so it is fast; the caller
+// should write the files with Export in another goroutine.
 func Readable(m *manager.Manager, app string) []File {
 	about, ok := m.Summary(app)
 	if !ok {
@@ -57,9 +57,9 @@ func Readable(m *manager.Manager, app string) []File {
 	}
 }
 
-// ReadableTargets returns the same for targets: definition, associations, hints, usage, creator. A file without data
-// means that the file is to be deleted. public returns the properties of a target without its secrets (TG-161),
-// because the original text of a target with secrets must stay in the store.
+// ReadableTargets returns the data of all targets as files for users: their definition, associations, hints, usage and
+// creator. A File without data means that the file is to be deleted. public must return the properties of a target
+// without its secrets (TG-161), because the original text of a target with secrets must stay in the store.
 func ReadableTargets(m *manager.Manager, public func(manager.Target) map[string]string) []File {
 	associations := map[string][][2]string{}
 	add := func(name, version string, list []manager.Association) {
@@ -112,7 +112,7 @@ func ReadableTargets(m *manager.Manager, public func(manager.Target) map[string]
 	return files
 }
 
-// key returns the key of an association, a hint or a usage.
+// elementKey returns the properties key of an association, a hint or a usage.
 func key(name, version, element string) string {
 	orNull := func(s string) string {
 		if s == "" {
@@ -123,8 +123,8 @@ func key(name, version, element string) string {
 	return name + "::" + orNull(version) + "::" + orNull(element)
 }
 
-// definition returns the original text of a target. If it is unknown or contains secrets, it returns the public
-// properties.
+// targetDefinition returns the original text of a target. If that text is unknown or contains secrets, it returns the
+// public properties instead.
 func definition(t manager.Target, shown map[string]string) []byte {
 	if t.Text != "" && maps.Equal(t.Properties, shown) {
 		return []byte(t.Text)
@@ -138,7 +138,7 @@ func definition(t manager.Target, shown map[string]string) []byte {
 	return properties(pairs)
 }
 
-// properties returns pairs as Java properties.
+// formatProperties formats key and value pairs as Java properties.
 func properties(pairs [][2]string) []byte {
 	var b bytes.Buffer
 	for _, p := range pairs {
@@ -147,7 +147,8 @@ func properties(pairs [][2]string) []byte {
 	return b.Bytes()
 }
 
-// instances returns the file instances/current.instances, in the language of instances with run-time data.
+// formatInstances returns the content of instances/current.instances: the instances and their run-time data, in the
+// instance language.
 func instances(m *manager.Manager, app string) []byte {
 	states := map[string]manager.Status{}
 	for _, s := range m.Statuses(app) {
@@ -164,6 +165,7 @@ func instances(m *manager.Manager, app string) []byte {
 	return b.Bytes()
 }
 
+// writeInstance writes an instance and its descendants in the instance language.
 func block(b *bytes.Buffer, app string, i *model.Instance, above string, depth int, states map[string]manager.Status) {
 	tabs := strings.Repeat("\t", depth)
 	at := above + "/" + i.Name
@@ -207,11 +209,11 @@ func block(b *bytes.Buffer, app string, i *model.Instance, above string, depth i
 	fmt.Fprintf(b, "%s}\n", tabs)
 }
 
-// carries reports whether the language of instances can express a value, which ends at a semicolon, a comment or the
-// end of the line.
+// isExpressible reports whether the instance language can express a value. In that language, a value ends at a
+// semicolon, a comment or the end of the line.
 func carries(value string) bool { return !strings.ContainsAny(value, "\r\n;#{}\x00") }
 
-// quoted adds quotes to a value that would otherwise change when it is read (DSL-63, DSL-64).
+// quoteIfNeeded adds quotes to a value that would otherwise change when it is parsed (DSL-63, DSL-64).
 func quoted(value string) string {
 	if value != strings.TrimSpace(value) || (len(value) >= 2 && value[0] == '"' && value[len(value)-1] == '"') {
 		return `"` + value + `"`
@@ -219,8 +221,8 @@ func quoted(value string) string {
 	return value
 }
 
-// runtimeData returns the run-time data of an instance. Values with a comma are left out, because the language cannot
-// express them.
+// runtimeData returns the run-time data of an instance. Values that contain a comma are omitted, because the language
+// cannot express them.
 func runtimeData(app string, depth int, s manager.Status) string {
 	var pairs []string
 	add := func(key, value string) {
@@ -251,8 +253,8 @@ func runtimeData(app string, depth int, s manager.Status) string {
 	return strings.Join(pairs, ", ")
 }
 
-// Export writes the files that have changed, each one atomically and durably (MG-50), and deletes those without data.
-// The caller should combine frequent changes.
+// Export writes the files whose content has changed, each one atomically and durably (MG-50), and deletes the files
+// that have no data. The caller should batch frequent changes.
 func (s *Store) Export(files []File) error {
 	for _, f := range files {
 		if err := s.export(f); err != nil {
@@ -286,7 +288,7 @@ func (s *Store) export(f File) error {
 	return atomicfile.Write(name, f.Data, 0o600)
 }
 
-// exported returns the path of an exported file, or an error if it is outside of the export folders.
+// exportPath returns the path of an exported file, or an error if the file is outside of the export folders.
 func (s *Store) exported(name string) (string, error) {
 	if !filepath.IsLocal(filepath.FromSlash(name)) || path.Clean(name) != name ||
 		(!strings.HasPrefix(name, "applications/") && !strings.HasPrefix(name, "targets/")) {
@@ -295,7 +297,8 @@ func (s *Store) exported(name string) (string, error) {
 	return filepath.Join(s.dir, filepath.FromSlash(name)), nil
 }
 
-// Unexport deletes the export of a removed application or target: "applications/" or "targets/" with its name.
+// Unexport deletes the exported files of a removed application or target. name is "applications/" or "targets/",
+// followed by its name.
 func (s *Store) Unexport(name string) error {
 	dir, err := s.exported(name)
 	if err == nil {

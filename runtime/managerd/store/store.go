@@ -1,8 +1,8 @@
 // Package store keeps the state of the manager on disk.
 //
-// It contains a snapshot of the manager's journal and the events since. To load it, the manager replays the events on
-// the snapshot. The store also contains the history for users, the files of recipes and a readable export. It
-// contains no secrets, because targets only refer to them (MG-55).
+// The store contains a snapshot of the manager's journal and the events that came after it. To load it, the manager
+// replays these events on the snapshot. The store also contains the history for users, the files of recipes and a
+// readable export. It contains no secrets, because targets only refer to them (MG-55).
 package store
 
 import (
@@ -29,7 +29,7 @@ import (
 
 // Options configure a store.
 type Options struct {
-	// History is the maximum number of history records; the oldest are deleted first; 100,000 when zero.
+	// History is the maximum number of history records, or 100,000 when zero. The oldest records are deleted first.
 	History int
 	// CompactAfter is the number of bytes of events after which Due requests a new snapshot; 16 MiB when zero.
 	CompactAfter int64
@@ -47,7 +47,7 @@ type Step struct {
 type Loaded struct {
 	Journal *manager.Journal // nil for a new store
 	Steps   []Step           // the events since that journal, in order, without history
-	// descriptions of what could not be read (MG-53); a backup of the file is in the same folder
+	// Damaged describes what could not be read (MG-53). A backup of the file is then in the same folder.
 	Damaged []string
 }
 
@@ -60,7 +60,7 @@ var ErrLocked = i18n.Errorf("another manager uses it")
 // ErrNewer means that a later version wrote the store (MG-52).
 var ErrNewer = manager.ErrNewer
 
-// The buckets of the file, and the keys in metaBucket.
+// These are the buckets of the database, and the keys in metaBucket.
 var (
 	metaBucket    = []byte("meta")
 	eventBucket   = []byte("events")
@@ -87,9 +87,9 @@ type Store struct {
 	records int        // number of history records
 }
 
-// Open opens the store in a folder, and creates the folder if necessary. ErrLocked names the process that uses the
-// store. After ErrNewer and ErrDamaged the store is unchanged (MG-3, MG-52). An older format is converted after a
-// backup.
+// Open opens the store in a folder, and creates the folder if necessary. If another process uses the store, the error
+// wraps ErrLocked and names that process. After ErrNewer and ErrDamaged, the store is unchanged (MG-3, MG-52). An older
+// format is converted after a backup.
 func Open(dir string, o Options) (*Store, error) { return open(dir, o, migrations()) }
 
 func open(dir string, o Options, steps []migration) (*Store, error) {
@@ -149,7 +149,7 @@ func openFile(file string) (*bbolt.DB, error) {
 	})
 }
 
-// holder describes the process that uses the store.
+// describeLockHolder describes the process that uses the store, for error messages.
 func (s *Store) holder() string {
 	data, err := os.ReadFile(filepath.Join(s.dir, holderName))
 	pid, since, _ := strings.Cut(strings.TrimSpace(string(data)), "\n")
@@ -160,7 +160,7 @@ func (s *Store) holder() string {
 	return "process " + pid + ", since " + since
 }
 
-// prepare creates the buckets, converts an older format and counts the content.
+// initialize creates the buckets, converts an older format, and counts the stored events and records.
 func (s *Store) prepare(steps []migration) error {
 	if err := s.migrate(steps); err != nil {
 		return err
@@ -192,8 +192,8 @@ func (s *Store) Close() error {
 	return nil
 }
 
-// Copy writes the database to another folder. It reads in one transaction, so steps may be appended meanwhile (README
-// of bbolt, "Database backups").
+// Copy writes a copy of the database to another folder. It reads in one transaction, so steps may be appended meanwhile
+// (see "Database backups" in the README of bbolt).
 func (s *Store) Copy(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -201,7 +201,8 @@ func (s *Store) Copy(dir string) error {
 	return s.db.View(func(tx *bbolt.Tx) error { return tx.CopyFile(filepath.Join(dir, fileName), 0o600) })
 }
 
-// Size returns the size of the database in bytes. It fails if that is closed, or its file is gone or cut.
+// Size returns the size of the database in bytes. It fails if the database is closed, or if its file is missing or
+// truncated.
 func (s *Store) Size() (size int64, err error) {
 	err = s.db.View(func(tx *bbolt.Tx) error {
 		info, err := os.Stat(filepath.Join(s.dir, fileName))
@@ -216,7 +217,7 @@ func (s *Store) Size() (size int64, err error) {
 	return size, err
 }
 
-// Append makes steps durable, all of them or none, in a single transaction with one fsync.
+// Append stores steps durably, either all of them or none, in a single transaction with one fsync.
 func (s *Store) Append(steps []Step) error {
 	if len(steps) == 0 {
 		return nil
@@ -265,9 +266,10 @@ func (s *Store) Append(steps []Step) error {
 	return nil
 }
 
+// encodeNumber encodes n in big-endian order, so that keys sort by their number.
 func number(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
-// frame encodes an event: checksum, time, data.
+// encodeFrame encodes an event as its checksum, its time and its data.
 func frame(at time.Time, data []byte) []byte {
 	b := make([]byte, 16, 16+len(data))
 	binary.BigEndian.PutUint64(b[4:], uint64(at.Unix()))
@@ -278,6 +280,7 @@ func frame(at time.Time, data []byte) []byte {
 	return b
 }
 
+// decodeFrame is the inverse of encodeFrame. It verifies the checksum and decodes the event.
 func unframe(b []byte) (Step, error) {
 	if len(b) < 16 || crc32.ChecksumIEEE(b[4:]) != binary.BigEndian.Uint32(b) {
 		return Step{}, i18n.Errorf("its checksum is wrong")
@@ -288,8 +291,8 @@ func unframe(b []byte) (Step, error) {
 	return Step{At: at, Event: ev}, err
 }
 
-// Load reads the snapshot and the steps since. If some data is damaged, Load reports it, creates a backup and returns
-// the rest: all steps before the first damaged one. It returns an error only if it cannot read anything.
+// Load reads the snapshot and the steps that came after it. If some steps are damaged, Load reports that, creates a
+// backup, and returns all steps before the first damaged one. It only returns an error if it cannot read anything.
 func (s *Store) Load() (l *Loaded, err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -320,7 +323,7 @@ func (s *Store) Load() (l *Loaded, err error) {
 			next = n + 1
 
 			switch {
-			case lost: // after a gap, later events may have another effect
+			case lost: // after a gap, later events could have a different effect
 			case err != nil:
 				lost = true
 				l.Damaged = append(l.Damaged, fmt.Sprintf("event %d: %v; it is lost, like all events after it", n, err))
@@ -354,8 +357,8 @@ func readJournal(data []byte) (*manager.Journal, error) {
 	return j, err
 }
 
-// Mark returns the number of the last step. It is the mark for Compact if the caller takes a Journal now, before the
-// next Append.
+// Mark returns the number of the last step. If the caller takes a Journal now, before the next Append, this number is
+// the mark to pass to Compact.
 func (s *Store) Mark() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -369,8 +372,8 @@ func (s *Store) Due() bool {
 	return s.pending >= s.o.CompactAfter
 }
 
-// Compact replaces the snapshot by a journal and deletes the steps up to mark, which the journal contains. Append may
-// be called at the same time.
+// Compact replaces the snapshot with a journal, and deletes the steps up to mark, which the journal must include.
+// Append may be called concurrently.
 func (s *Store) Compact(j *manager.Journal, mark uint64) error {
 	data, err := manager.EncodeJournal(j)
 	if err != nil {
@@ -396,8 +399,8 @@ func (s *Store) Compact(j *manager.Journal, mark uint64) error {
 	return nil
 }
 
-// keepAfter deletes the events up to a number. It copies the few remaining ones to a new bucket, which is faster than
-// many deletions. It returns the size of the remaining events.
+// deleteEventsUpTo deletes the events up to and including mark, and returns the size of the remaining events. It copies
+// the few remaining events to a new bucket, which is faster than deleting many.
 func keepAfter(tx *bbolt.Tx, mark uint64) (int64, error) {
 	old := tx.Bucket(eventBucket)
 	last := old.Sequence()

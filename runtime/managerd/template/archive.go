@@ -15,20 +15,20 @@ import (
 	"github.com/roboconf/workbench/runtime/sources"
 )
 
-// The limits of an archive (MG-14).
+// These are the limits of an archive (MG-14).
 const (
 	MaxEntries  = recipe.MaxApplicationEntries
 	MaxUnpacked = recipe.MaxApplicationBytes
 )
 
-// The limits of the files of a push. They leave room for a source of the largest size.
+// These are the limits of the files of a push. They leave room for a source folder of the maximum size.
 const (
 	MaxPushedEntries = MaxEntries + 3*recipe.MaxFiles
 	MaxPushed        = MaxUnpacked + sources.MaxStored
 )
 
-// Unpack writes the content of a zip archive into a new folder (MG-14). It refuses entries outside of the folder,
-// absolute names, links, too many entries and too many bytes. After an error the caller must remove the folder.
+// Unpack writes the content of a zip archive into a new folder (MG-14). It rejects entries outside of the folder,
+// absolute names, links, too many entries and too many bytes. After an error, the caller must remove the folder.
 func Unpack(archive *zip.Reader, dir string) error {
 	return unpack(archive, dir, MaxEntries, MaxUnpacked)
 }
@@ -86,7 +86,8 @@ func mkdirAll(root *os.Root, name string) error {
 	return nil
 }
 
-// extract writes one entry. It counts the bytes written, because the size in the header may be wrong.
+// extractFile writes one entry of an archive, and fails if it has more than remaining bytes. It counts the bytes that
+// it writes, because the size in the header may be wrong.
 func extract(root *os.Root, f *zip.File, name string, left int64) (n int64, err error) {
 	if dir := path.Dir(name); dir != "." {
 		if err := mkdirAll(root, dir); err != nil {

@@ -20,14 +20,17 @@ import (
 	"github.com/roboconf/workbench/runtime/sources"
 )
 
-// projectFile has the values of a Maven project that the descriptor of its model may name (MOD-11).
+// mavenProjectFile is the file of a Maven project, whose values the descriptor of the project's model may refer to
+// (MOD-11).
 const projectFile = "pom.xml"
 
-// Output is the folder of an application in which its commands write files. It is not part of the application.
+// Output is the folder of an application in which its commands write files. It does not count as part of the
+// application.
 const Output = recipe.Output
 
-// copyApplication copies the model in a folder, and its sources. From a Maven project around it, it adds the file of
-// the project. Unchanged files are shared with the former copy, so that a save writes only one file.
+// copyApplication copies the model in a folder, together with its sources. If the model is inside a Maven project, it
+// also copies the project's pom.xml. Unchanged files are hard-linked to the previous copy, so that a save only writes
+// one file.
 func copyApplication(ctx context.Context, source string, loaded *load.Result, to, previous string) error {
 	err := copyOnly(ctx, filepath.Join(source, filepath.FromSlash(loaded.Base)), to, previous, loaded.Stored())
 	if err == nil {
@@ -49,8 +52,8 @@ func copyApplication(ctx context.Context, source string, loaded *load.Result, to
 	return atomicfile.Write(filepath.Join(to, projectFile), []byte(text), 0o644)
 }
 
-// Copy copies an application without its Output, the files of version control, editors and systems, and those that
-// .rbcignore excludes (PL-11). It refuses symbolic links, because they may point outside.
+// Copy copies an application. It omits the Output folder, the files of version control, editors and operating systems,
+// and the files that .rbcignore excludes (PL-11). It rejects symbolic links, because they may point outside.
 func Copy(ctx context.Context, from, to string) error {
 	loaded := load.Dir(os.DirFS(from), load.Options{}, nil)
 	if loaded.SharesFolder() {
@@ -59,9 +62,9 @@ func Copy(ctx context.Context, from, to string) error {
 	return copyOnly(ctx, from, to, "", func(string, bool) bool { return true })
 }
 
-// CopyModel is Copy for the folders of the model, the source folders of recipes, and some more files and folders.
-// Everything else stays, such as a file .env, and so do hidden files unless they belong to a recipe or tell git
-// to keep line ends.
+// CopyModel is like Copy, but only copies the folders of the model, the source folders of recipes, and the files and
+// folders in more. Everything else is left out, such as a .env file. Hidden files are left out too, unless they belong
+// to a recipe or tell git to keep line endings.
 func CopyModel(ctx context.Context, from, to string, more ...string) error {
 	fsys := os.DirFS(from)
 	folders := load.Folders(fsys)
@@ -97,7 +100,7 @@ func CopyModel(ctx context.Context, from, to string, more ...string) error {
 	return sources.Store(ctx, from, loaded, filepath.Join(to, loaded.Base), "")
 }
 
-// inSource reports whether a name is a source folder, in it or above it.
+// overlapsSource reports whether name is the source folder dir, is inside it, or is one of its parents.
 func inSource(dir, name string) bool {
 	if top, _, _ := strings.Cut(name, "/"); dir == "." {
 		return !load.OutsideSource(top)
@@ -105,13 +108,14 @@ func inSource(dir, name string) bool {
 	return strings.HasPrefix(name+"/", dir+"/") || strings.HasPrefix(dir, name+"/")
 }
 
-// hidden reports whether a name below a folder begins with a dot, and is no part of the folder of a recipe.
+// isHidden reports whether name, which is below folder, starts with a dot and is not part of a recipe's folder.
 func hidden(folder, name string) bool {
 	inRecipe := path.Base(folder) == "graph" && path.Dir(name) != folder
 	return !inRecipe && strings.HasPrefix(path.Base(name), ".")
 }
 
-// copyOnly copies the names that are wanted. Nothing below a folder that is not wanted is read.
+// copySelected copies the files and folders for which wanted returns true. It does not descend into unwanted folders.
+// Files that are unchanged in the folder previous are hard-linked.
 func copyOnly(ctx context.Context, from, to, previous string, wanted func(name string, folder bool) bool) error {
 	source := os.DirFS(from)
 	rules, err := recipe.ReadIgnore(source)
@@ -164,7 +168,8 @@ func copyOnly(ctx context.Context, from, to, previous string, wanted func(name s
 	})
 }
 
-// shareFile links a file of the former copy, which never changes, if it equals that of the source. It returns its size.
+// linkUnchanged hard-links a file from the previous copy, which never changes, if it is equal to the file in source. It
+// returns the file's size, and whether it was linked.
 func shareFile(source fs.FS, name, previous, to string, left int64) (n int64, shared bool) {
 	if previous == "" {
 		return 0, false
@@ -183,6 +188,7 @@ func shareFile(source fs.FS, name, previous, to string, left int64) (n int64, sh
 var errHuge = i18n.Errorf("it has more than %d MiB; leave out what the application does not need (.rbcignore)",
 	MaxUnpacked>>20)
 
+// copyFile copies one file into root and syncs it. It fails if the file has more than remaining bytes.
 func copyFile(source fs.FS, name string, root *os.Root, left int64) (n int64, err error) {
 	in, err := source.Open(name)
 	if err != nil {
@@ -210,11 +216,11 @@ func copyFile(source fs.FS, name string, root *os.Root, left int64) (n int64, er
 	defer func() { err = errors.Join(err, out.Close()) }()
 
 	n, err = io.Copy(out, io.LimitReader(in, left+1))
-	if err == nil && n > left { // it has grown
+	if err == nil && n > left { // the file has grown
 		err = errHuge
 	}
 	if err == nil {
-		err = out.Sync() // the journal of the manager refers to the template after a power failure
+		err = out.Sync() // the manager's journal still refers to the template after a power failure
 	}
 
 	return n, err

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// FlaskDebugFlag turns on the debugger of Werkzeug, whatever the variables are.
+// FlaskDebugFlag is the command option that turns on the Werkzeug debugger, regardless of environment variables.
 const FlaskDebugFlag = "flask --debug"
 
-// DjangoDebugLine turns on the error pages of Django, whatever the variables are.
+// DjangoDebugLine is the setting that turns on Django's debug pages, regardless of environment variables.
 const DjangoDebugLine = "DEBUG = True"
 
 var (
@@ -19,8 +19,8 @@ var (
 	debugCommand = regexp.MustCompile(`\bflask ([^;&|]* )?--debug(ger)?\b`)
 )
 
-// DebugSettings returns what puts a program into a mode for development: items of env, which are NAME=VALUE, and
-// FlaskDebugFlag.
+// DebugSettings returns the settings that put a program into development mode: matching items of env, which have the
+// form NAME=VALUE, and FlaskDebugFlag if the command has it.
 func DebugSettings(env, command []string) (found []string) {
 	for _, item := range env {
 		if debugVariable.MatchString(item) {
@@ -35,12 +35,12 @@ func DebugSettings(env, command []string) (found []string) {
 	return found
 }
 
-// DebugSource returns DjangoDebugLine if the settings of a project give DEBUG no other value.
+// DebugSource returns DjangoDebugLine if a settings.py of the project assigns DEBUG exactly once, to True.
 func DebugSource(project fs.FS) []string {
 	for _, pattern := range []string{"*/settings.py", "*/*/settings.py"} {
-		names, _ := fs.Glob(project, pattern) // it is valid
+		names, _ := fs.Glob(project, pattern) // the pattern is valid
 		for _, name := range names {
-			text, _ := fs.ReadFile(project, name) // the build reports that
+			text, _ := fs.ReadFile(project, name) // the build reports an unreadable file
 			if all := debugLine.FindAllSubmatch(text, -1); len(all) == 1 && string(all[0][1]) == "True" {
 				return []string{DjangoDebugLine}
 			}

@@ -14,54 +14,55 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// Where a release or an upload has its Lock, and the format of that file.
+// These constants describe the file in which a release or an upload stores its Lock.
 const (
 	LockFile   = ".roboconf/images.json"
 	LockFormat = 1
-	// WarningMark begins the notes of a lock file that are warnings.
+	// WarningMark is the prefix of the notes in a lock file that are warnings.
 	WarningMark = "! "
 )
 
-// MountsKey is the property of the machine of a job with the digest of the files that it mounts. So changed files
-// replace that machine, and the job runs again.
+// MountsKey is the property of a job's machine that holds the digest of the mounted files. Changing the files therefore
+// replaces the machine, and the job runs again.
 const MountsKey = "docker.option.env.ROBOCONF_MOUNTS_DIGEST"
 
-// Lock is the result of a build: the machines that the images of an application need. It has no secret in clear.
+// Lock is the result of a build: it describes the machines that the images of an application need. It contains no
+// secret in clear text.
 type Lock struct {
 	Format     int               `json:"format"`
 	Components map[string]Locked `json:"components"`
 	Notes      []string          `json:"notes,omitempty"` // lines for the plan
-	// Variables are those of the files that Template.Sources name, sealed, by component.
+	// Variables are the sealed variables from the env files that Template.Sources name, by component.
 	Variables map[string]model.Env `json:"variables,omitempty"`
-	// EnvFiles has what the plan says about files with variables, by their path.
+	// EnvFiles has what the plan reports about each env file, by its path.
 	EnvFiles map[string]EnvFile `json:"envFiles,omitempty"`
 }
 
-// EnvFile is what a build has found out about a file with the variables of a developer.
+// EnvFile is what a build has found out about a file with a developer's environment variables.
 type EnvFile struct {
-	Lacking    []string `json:"lacking,omitempty"`    // its names that have no value in the environment
-	ReadAt     string   `json:"readAt,omitempty"`     // the line of a recipe by which the environment reads it
-	CopiedBy   string   `json:"copiedBy,omitempty"`   // a component whose Dockerfile copies it
-	IgnoreFile string   `json:"ignoreFile,omitempty"` // the file that would prevent that
+	Lacking    []string `json:"lacking,omitempty"`    // the file's variables that have no value in the environment
+	ReadAt     string   `json:"readAt,omitempty"`     // the recipe line through which the environment reads the file
+	CopiedBy   string   `json:"copiedBy,omitempty"`   // a component whose Dockerfile copies the file
+	IgnoreFile string   `json:"ignoreFile,omitempty"` // the ignore file that would prevent the copy
 	HiddenFrom string   `json:"hiddenFrom,omitempty"` // a component whose Dockerfile would copy it, but does not get it
 }
 
-// Locked describes the machine of one component.
+// Locked describes the machine that a build has determined for one component.
 type Locked struct {
 	Recipe     string            `json:"recipe"` // see SpecDigest
 	Properties map[string]string `json:"properties"`
 	Debug      []string          `json:"debug,omitempty"` // see DebugSettings
-	// AdoptedMounts is the digest of the mounted files of a job that was deployed before Properties had MountsKey. They
-	// get that key when the files change, so that an upgrade of the program does not run the job again.
+	// AdoptedMounts is the digest of the mounted files of a job that was deployed before Properties had MountsKey.
+	// Properties only gets that key once the files change, so that upgrading roboconf does not run the job again.
 	AdoptedMounts string `json:"adoptedMounts,omitempty"`
 }
 
-// SpecDigest identifies the settings that a Locked was made from.
+// SpecDigest returns the digest of an image's settings, which identifies what a Locked was built from.
 func SpecDigest(s *image.Spec) string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", s.Values)))
 }
 
-// UsedImages returns the components that are images and have an instance, or get one from a command, sorted.
+// UsedImages returns, sorted, the image components that have an instance or that a command can instantiate.
 func (t *Template) UsedImages() (components []string) {
 	for _, i := range model.Walk(t.App.Instances) {
 		if t.Images[i.Component] != nil {
@@ -84,16 +85,16 @@ func (t *Template) UsedImages() (components []string) {
 	return slices.Compact(slices.Sorted(slices.Values(components)))
 }
 
-// Unbuilt returns the UsedImages that a lock lacks, or has with other settings.
+// Unbuilt returns the UsedImages that are missing from a lock, or that were built with other settings.
 func (t *Template) Unbuilt(l Lock) []string {
 	return slices.DeleteFunc(t.UsedImages(), func(c string) bool {
 		return l.Components[c].Recipe == SpecDigest(t.Images[c])
 	})
 }
 
-// WithImages returns a template whose machines have the properties of the images on them. They go into the target of a
-// machine component that can hold only one image, so that the copies which rules make have them too. Otherwise they
-// go into the data of each machine.
+// WithImages returns a copy of the template in which each machine has the properties of the images that run on it. If a
+// machine component can hold only one image, the properties go into its target, so that the replicas that rules create
+// get them too. Otherwise they go into the data of each machine.
 func (t *Template) WithImages(l Lock) *Template {
 	t = t.withEnvFiles(l)
 	with := *t
@@ -131,7 +132,7 @@ func (t *Template) WithImages(l Lock) *Template {
 	return &with
 }
 
-// imagesOn returns the images that the graph allows on a machine.
+// imagesOn returns the image components that the graph allows on a machine.
 func imagesOn(g *model.Graph, machine *model.Component) (names []string) {
 	for _, c := range g.Software(machine) {
 		if g.Policy(c.Name).Image {
@@ -141,15 +142,15 @@ func imagesOn(g *model.Graph, machine *model.Component) (names []string) {
 	return names
 }
 
-// addToTarget adds properties to the DockerTarget of a component. It gets one of its own if it has none among the
-// written ones.
+// addToTarget adds properties to the DockerTarget of a component; see editTarget.
 func (t *Template) addToTarget(written []Target, component string, properties map[string]string) {
 	t.editTarget(written, component, func(own map[string]string) map[string]string {
 		return merged(own, nil, properties)
 	})
 }
 
-// editTarget is addToTarget for any change.
+// editTarget replaces the properties of a component's DockerTarget in t.Targets with the result of edit. If the
+// component has no target of its own among the written ones, it gets a copy of the inherited target.
 func (t *Template) editTarget(written []Target, component string, edit func(map[string]string) map[string]string) {
 	target := InheritedTarget(t.App.Graph, written, component)
 	at := slices.Index(t.Targets, target)
@@ -174,8 +175,8 @@ func (t *Template) editTarget(written []Target, component string, edit func(map[
 	t.Targets[at].Text = text.String()
 }
 
-// merged returns the properties of a machine with those of an image. Their lists are joined with those of the machine,
-// or else with the inherited ones.
+// mergeProperties returns the properties of a machine, combined with the properties of an image. The image's lists of
+// ports, volumes and aliases are appended to the machine's lists or, if the machine has none, to the inherited lists.
 func merged(machine, inherited, ofImage map[string]string) map[string]string {
 	all := map[string]string{}
 	maps.Copy(all, model.WithDockerNames(machine))

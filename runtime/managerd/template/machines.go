@@ -7,8 +7,9 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// WithMachines returns a template whose machines have other values for some properties: those of a target by its
-// component, and those of a root instance by its path.
+// WithMachines returns a copy of the template in which some machine properties are overridden. A key of changes is
+// either a component name, which changes the component's target, or the path of a root instance, which changes its
+// data.
 func (t *Template) WithMachines(changes map[string]map[string]string) *Template {
 	with := *t
 	app := *t.App

@@ -16,12 +16,12 @@ import (
 	"github.com/roboconf/workbench/runtime/sources"
 )
 
-// folders reads each folder once, because the recipes of several components share it.
+// folderCache reads each folder only once, because the recipes of several components may share a folder.
 type folders struct {
 	fsys  fs.FS
 	rules recipe.Ignore
 	known map[string][]source
-	parts map[string][]source // see partsOf
+	parts map[string][]source // see readGitSources
 }
 
 // files returns the files below a folder, in a slice that the caller owns.
@@ -32,7 +32,8 @@ func (f folders) files(dir string) (list []source, err error) {
 	return slices.Clone(f.known[dir]), err
 }
 
-// overlay returns the files of a recipe with several layers (MOD-58).
+// overlayFiles returns the files of a recipe that has several layers (MOD-58). Of several files with the same name, the
+// first one wins.
 func (f folders) overlay(o *load.Overlay) ([]source, error) {
 	list, err := f.aboveLayers(o)
 	if err != nil {
@@ -51,7 +52,7 @@ func (f folders) overlay(o *load.Overlay) ([]source, error) {
 	return slices.CompactFunc(list, func(x, y source) bool { return x.Name == y.Name }), nil
 }
 
-// aboveLayers returns the files of an overlay that no layer can replace: source, settings and installer.
+// fixedFiles returns the files of an overlay that no layer can replace: its source, its settings and its installer.
 func (f folders) aboveLayers(o *load.Overlay) (list []source, err error) {
 	if o.Git {
 		parts, read := f.parts[o.Source]
@@ -90,11 +91,12 @@ func (f folders) aboveLayers(o *load.Overlay) (list []source, err error) {
 	return append(list, installer), err
 }
 
-// partsOf returns the parts of the sources that git sees, by folder, for the application in a folder.
+// readGitSources returns the parts of each source folder whose files are selected by git, by folder, for the
+// application in dir.
 func partsOf(dir string, loaded *load.Result) (map[string][]source, error) {
 	all := map[string][]source{}
 	for _, name := range loaded.GitSources() {
-		parts, err := sources.Read(context.Background(), dir, loaded, name) // its limits bound the time
+		parts, err := sources.Read(context.Background(), dir, loaded, name) // its size limits also bound the time
 		if err != nil {
 			return nil, err
 		}

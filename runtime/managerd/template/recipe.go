@@ -26,9 +26,9 @@ import (
 type Recipe struct {
 	Component string
 	Files     []message.File
-	Sources   []string // path of each of Files in the application; "" for one that is made from others
+	Sources   []string // the path in the application of each of Files; "" for a generated file
 
-	made map[string]func(io.Writer) error // writes the content of those, by name
+	made map[string]func(io.Writer) error // write the content of the generated files, by name
 }
 
 // Open returns the content of Files[i].
@@ -38,18 +38,19 @@ func (r *Recipe) Open(fsys fs.FS, i int) (io.ReadCloser, error) {
 	}
 
 	in, out := io.Pipe()
-	go func() { out.CloseWithError(r.made[r.Files[i].Name](out)) }() // it ends when in is closed
+	go func() { out.CloseWithError(r.made[r.Files[i].Name](out)) }() // returns when in is closed
 	return in, nil
 }
 
-// source is a file with its path in the application.
+// recipeFile is a file of a recipe, together with where its content comes from.
 type source struct {
 	message.File
 	at    string
-	write func(io.Writer) error // if it has no path
-	git   bool                  // it is a part of a source that git sees
+	write func(io.Writer) error // only for a file without a path
+	git   bool                  // the file is part of a source that git selects
 }
 
+// generatedFile returns a recipe file with the given content.
 func madeFile(name string, content []byte) source {
 	sum := sha256.Sum256(content)
 	file := message.File{Name: name, SHA256: hex.EncodeToString(sum[:]), Size: int64(len(content)), Mode: "0644"}
@@ -59,8 +60,8 @@ func madeFile(name string, content []byte) source {
 	}}
 }
 
-// folderOf returns the recipe folder of a component. If it has none, the folder of the component that it extends is
-// used, and so on (PL-10); "" when there is none.
+// recipeFolderOf returns the recipe folder of a component. If the component has none, the folder of the component that
+// it extends is used, and so on (PL-10). The result is "" if there is no such folder.
 func folderOf(fsys fs.FS, g *model.Graph, c *model.Component) string {
 	for _, s := range g.Supers(c) {
 		dir := path.Join("graph", s.Name)
@@ -71,13 +72,13 @@ func folderOf(fsys fs.FS, g *model.Graph, c *model.Component) string {
 	return ""
 }
 
-// Recipes returns the recipe files of all components, sorted by component. Machines only have probe files. The error
+// Recipes returns the recipe files of all components, sorted by component. Machines only have probe files. An error
 // names a file that cannot be sent: a link, an invalid name, or too much data.
 func Recipes(fsys fs.FS, loaded *load.Result) ([]Recipe, error) {
 	return recipesWith(fsys, loaded, nil)
 }
 
-// recipesWith is Recipes with the parts of the sources that git sees, by folder.
+// recipesWithGitSources is like Recipes, and also takes the result of readGitSources.
 func recipesWith(fsys fs.FS, loaded *load.Result, parts map[string][]source) ([]Recipe, error) {
 	rules, err := recipe.ReadIgnore(fsys)
 	if err != nil {
@@ -131,8 +132,9 @@ func recipeOf(component string, files []source) Recipe {
 	return r
 }
 
-// probesOf returns the probe files of a component, which have its exact name. The properties file counts only if the
-// measures file exists (PL-12). The last file contains the parsed checks, because agents have no parser.
+// probeFiles returns the probe files of a component, which are named exactly like the component. The properties file
+// only counts if the measures file exists (PL-12). The last file is generated and contains the parsed checks, because
+// agents have no parser.
 func probesOf(fsys fs.FS, component string) (list []source, err error) {
 	var texts [2]string
 	for i, name := range []string{component + ".measures", component + ".measures.properties"} {
@@ -166,7 +168,7 @@ func probesOf(fsys fs.FS, component string) (list []source, err error) {
 	return append(list, madeFile(component+message.ParsedProbes, checks)), err
 }
 
-// digestAll returns all files below a folder, with names relative to it (PL-11).
+// describeFolder returns the descriptions of all files below a folder, with names relative to the folder (PL-11).
 func digestAll(fsys fs.FS, dir string, rules recipe.Ignore) ([]source, error) {
 	var names []string
 	var size int64
@@ -206,7 +208,8 @@ func digestAll(fsys fs.FS, dir string, rules recipe.Ignore) ([]source, error) {
 	return list, nil
 }
 
-// digest returns the metadata and checksum of one file.
+// describeFile returns the metadata and the checksum of the file name. recipeName is its name in the recipe. It rejects
+// files that cannot be sent.
 func digest(fsys fs.FS, name, as string) (source, error) {
 	info, err := fs.Lstat(fsys, name)
 	if err != nil {
@@ -247,10 +250,11 @@ func digest(fsys fs.FS, name, as string) (source, error) {
 	}, nil
 }
 
+// checkRecipeFiles returns an error if the sorted files of a recipe have a duplicate name or exceed the limits.
 func withinLimits(files []source) error {
 	var size int64
 	for i, f := range files {
-		if !f.git { // it has limits of its own
+		if !f.git { // a git source has its own limits
 			size += f.Size
 		}
 

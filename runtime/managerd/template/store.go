@@ -29,7 +29,7 @@ import (
 // ID identifies a template (MG-10).
 type ID struct{ Name, Version string }
 
-// String returns the name of its folder.
+// String returns the name of the template's folder.
 func (id ID) String() string {
 	if id.Version == "" {
 		return id.Name
@@ -43,22 +43,24 @@ type Template struct {
 	Dir     string // the folder of the stored copy
 	App     *model.Application
 	Recipes []Recipe // sorted by component
-	// GitSources are the source folders that git sees, relative to the model.
+	// GitSources are the source folders whose files are selected by git, relative to the model.
 	GitSources []string
 	Sources    map[string]Source // by component, without images
-	// Targets are the target definitions in the folders of its machines. They stay in the copy, so that they are
-	// found again after a crash.
+	// Targets are the target definitions in the folders of the template's machines. They stay in the copy, so that they
+	// are found again after a crash.
 	Targets []Target
 	// Images are the settings of the components that are container images, by component; see WithImages.
 	Images map[string]*image.Spec
-	Lock   Lock // the one of WithImages
-	// Findings are the warnings and hints of the checks when it was loaded.
+	Lock   Lock // the lock that was passed to WithImages
+	// Findings are the warnings and hints that the checks reported when the template was loaded.
 	Findings []diag.Problem
-	// Notes say, for plans, where App differs from the files because of an environment.
+	// Notes are lines for plans that say where an environment makes App differ from the files.
 	Notes []string
-	// UnusedVariables are the names that WithVariables had for the program and gave to no component, sorted.
+	// UnusedVariables are the sorted names of the program's variables that WithVariables could not give to any
+	// component.
 	UnusedVariables []string
-	// Damaged is why the template cannot be used (MG-53). It is nil for a valid one; otherwise App is nil.
+	// Damaged is the reason why the template cannot be used (MG-53), or nil for a valid template. If it is set, App is
+	// nil.
 	Damaged error
 }
 
@@ -94,7 +96,7 @@ func (r *Refused) Words() i18n.Text {
 	return i18n.Textf("load %s: %d severe problems, the first: %s; see %s", r.Dir, n, first, command)
 }
 
-// ErrKnown is the error for a template whose name and version exist already (MG-10).
+// ErrKnown is the error for a template whose name and version already exist (MG-10).
 var ErrKnown = i18n.Errorf("a template with that name and version exists already")
 
 // Store manages the folder of templates. Its methods may be called from any goroutine.
@@ -106,10 +108,11 @@ type Store struct {
 	all        map[ID]*Template
 }
 
+// tempPrefix starts the names of the folders that are being loaded or deleted.
 const unfinished = ".new-"
 
-// Open reads the templates of a folder and creates the folder if it is missing. An invalid template is listed as
-// damaged and its files are not changed (MG-53). If two templates have the same identity, the first one counts.
+// Open reads the templates in a folder, and creates the folder if it is missing. An invalid template is listed as
+// damaged, and its files are not changed (MG-53). If two templates have the same identity, the first one is used.
 func Open(dir string) (*Store, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, i18n.Errorf("make the folder of templates: %w", err)
@@ -139,7 +142,7 @@ func Open(dir string) (*Store, error) {
 	return s, nil
 }
 
-// restore reads a stored template.
+// readStored reads a stored template. If that fails, it returns a template with Damaged set.
 func restore(dir string) *Template {
 	t, err := read(dir, damages)
 	if err != nil {
@@ -152,10 +155,13 @@ func restore(dir string) *Template {
 // Read checks an application and reads it, without storing it. Anything that prevents a deployment is an error.
 func Read(dir string) (*Template, error) { return read(dir, check.Blocks) }
 
-// damages reports whether a finding makes a stored template unusable. The checks that only this tool has get stricter
-// with new versions, and must not take the template of a running application away.
+// breaksStoredTemplate reports whether a finding makes a stored template unusable. The checks that are specific to this
+// tool do not count, because they get stricter with new versions, and must not take away the template of a running
+// application.
 func damages(p diag.Problem) bool { return check.Blocks(p) && !p.Code.Ours() }
 
+// checkAndRead checks the application in dir and reads it. It returns *Refused if isFatal is true for any finding, or
+// if the application is incomplete.
 func read(dir string, refuses func(diag.Problem) bool) (*Template, error) {
 	fsys := os.DirFS(dir)
 	result, problems := check.Dir(fsys, load.Options{})
@@ -166,6 +172,7 @@ func read(dir string, refuses func(diag.Problem) bool) (*Template, error) {
 	return readFrom(dir, fsys, result, problems)
 }
 
+// buildTemplate builds a template from a loaded application, and reads its targets and recipes.
 func readFrom(dir string, fsys fs.FS, result *load.Result, problems []diag.Problem) (*Template, error) {
 	d := result.App.Descriptor
 	t := &Template{ID: ID{d.Name, d.Version}, Dir: dir, App: result.App, Images: result.Images, Findings: problems}
@@ -217,14 +224,14 @@ func (s *Store) All() []*Template {
 	return list
 }
 
-// AllLoaded is All after the end of a Load that has begun.
+// AllLoaded is like All, but first waits for a Load that is in progress.
 func (s *Store) AllLoaded() []*Template {
 	s.installing.Lock()
 	defer s.installing.Unlock()
 	return s.All()
 }
 
-// Find returns a template; false when it does not exist or is damaged.
+// Find returns a template, and false if the template does not exist or is damaged.
 func (s *Store) Find(id ID) (*Template, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -234,16 +241,16 @@ func (s *Store) Find(id ID) (*Template, bool) {
 
 // Loading holds options of Load.
 type Loading struct {
-	// Replace allows replacing the template with the same identity, for changes of a running application. Otherwise
-	// that is refused (MG-10).
+	// Replace allows the template with the same identity to be replaced, in order to change a running application.
+	// Otherwise that is refused (MG-10).
 	Replace bool
 	// Keep is called with the valid template before it becomes visible, so that the caller can store its files from
-	// Dir. After an error the template is removed.
+	// Dir. If Keep returns an error, the template is removed.
 	Keep func(*Template) error
 }
 
-// Load adds an application as a template: it checks it, copies it, and reads the copy (MG-11). Warnings are returned
-// with the template; severe findings return *Refused.
+// Load adds an application as a template: it checks the application, copies it, and reads the copy (MG-11). Warnings
+// are returned with the template. For severe findings, the error is *Refused.
 func (s *Store) Load(ctx context.Context, source string, o Loading) (*Template, error) {
 	s.installing.Lock()
 	defer s.installing.Unlock()
@@ -281,7 +288,8 @@ func (s *Store) Load(ctx context.Context, source string, o Loading) (*Template, 
 	return s.put(t, copied, o)
 }
 
-// check returns an error if an application cannot become a template.
+// checkCanLoad returns an error if an application cannot become a template, because its identity or its exports prefix
+// is taken, or because it is inside the store.
 func (s *Store) check(source string, id ID, app *model.Application, replace bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -307,7 +315,7 @@ func (s *Store) check(source string, id ID, app *model.Application, replace bool
 	return nil
 }
 
-// put moves a copy to its final place and makes it visible.
+// install calls o.Keep, moves the copy of a template to its final folder, and makes the template visible.
 func (s *Store) put(t *Template, copied string, o Loading) (*Template, error) {
 	if o.Keep != nil {
 		if err := o.Keep(t); err != nil {
@@ -353,7 +361,7 @@ func (s *Store) LoadArchive(ctx context.Context, file string, o Loading) (*Templ
 	return s.Load(ctx, topOf(dir), o)
 }
 
-// topOf descends while a folder contains only one folder and nothing else.
+// unwrapFolder returns the first folder, from dir downwards, whose content is not just a single folder.
 func topOf(dir string) string {
 	for {
 		entries, err := os.ReadDir(dir)

@@ -18,11 +18,12 @@ type Target struct {
 	ID        string
 	Component string
 	File      string // relative to the application
-	Text      string // as the user wrote it, without the line of its id (TG-6)
-	// Default marks the target that is associated with the component: it is named target.properties, or it is the
-	// only one (TG-4).
+	Text      string // as the user wrote it, without the line with the id (TG-6)
+	// Default marks the target that is associated with the component, because it is named target.properties or is the
+	// only target (TG-4).
 	Default bool
-	// Scripts is the folder of its scripts and resources, relative to the application; "" when there is none.
+	// Scripts is the folder with the target's scripts and resources, relative to the application, or "" if there is
+	// none.
 	Scripts string
 }
 
@@ -38,7 +39,8 @@ func (t Target) Properties() map[string]string {
 // DockerHandler is the handler of the targets with which a model describes its machines.
 const DockerHandler = "docker"
 
-// DockerTarget returns the target with which a model describes the machines of a component; the zero value for none.
+// DockerTarget returns the target with which a model describes the machines of a component, or the zero value if there
+// is none.
 func DockerTarget(targets []Target, component string) (found Target) {
 	for _, t := range targets {
 		describes := t.Component == component &&
@@ -51,7 +53,7 @@ func DockerTarget(targets []Target, component string) (found Target) {
 	return found
 }
 
-// Targets returns the target definitions of an application, sorted by file. The error names an invalid one.
+// Targets returns the target definitions of an application, sorted by file. It fails if a definition is invalid.
 func Targets(fsys fs.FS, g *model.Graph) ([]Target, error) {
 	fsys, err := load.Model(fsys)
 	if err != nil {
@@ -94,7 +96,8 @@ func Targets(fsys fs.FS, g *model.Graph) ([]Target, error) {
 	return list, nil
 }
 
-// InheritedTarget returns the DockerTarget of a component, or else that of the nearest one that it extends (MOD-55).
+// InheritedTarget returns the DockerTarget of a component or, if it has none, of the nearest component that it extends
+// (MOD-55).
 func InheritedTarget(g *model.Graph, targets []Target, component string) Target {
 	if c := g.Component(component); c != nil {
 		for _, super := range g.Supers(c) {
@@ -127,7 +130,7 @@ func readTarget(fsys fs.FS, name string) (Target, error) {
 	return t, nil
 }
 
-// ParseTarget parses a target definition (TG-1). what names it in errors.
+// ParseTarget parses a target definition (TG-1). origin names the definition in error messages.
 func ParseTarget(what, text string) (Target, error) {
 	file := properties.Parse(text)
 	id, ok := file.Find("id")
@@ -163,7 +166,7 @@ func withoutKey(file *properties.File, key string) string {
 	return b.String()
 }
 
-// ValidID reports whether a text can be the id of a target. It is also used as a folder name (D-17).
+// ValidID reports whether a text can be the id of a target. The id is also used as a folder name (D-17).
 func ValidID(id string) bool {
 	plain := func(c byte) bool { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') }
 	for i := range len(id) {

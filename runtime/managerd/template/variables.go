@@ -14,15 +14,15 @@ import (
 	"github.com/roboconf/workbench/model/load"
 )
 
-// VariablesKey is the property of the machine of an image with the digest of its model.Env. So other variables replace
-// the machine, whose successor can start first.
+// VariablesKey is the property of an image's machine that holds the digest of its model.Env. Changing the variables
+// therefore replaces the machine, so that the new machine can start before the old one stops.
 const VariablesKey = "docker.option.env.ROBOCONF_ENV_DIGEST"
 
 // Source is the source folder of a recipe.
 type Source struct {
 	Dir      string // relative to the application
-	Recipe   string // the file with its settings
-	EnvFiles string // the value of image.KeyEnvFiles; its paths start at Dir
+	Recipe   string // the file with the recipe's settings
+	EnvFiles string // the value of image.KeyEnvFiles, with paths relative to Dir
 }
 
 func sourcesOf(loaded *load.Result) map[string]Source {
@@ -35,13 +35,13 @@ func sourcesOf(loaded *load.Result) map[string]Source {
 	return all
 }
 
-// HasEnvFiles reports whether one of the Sources names files with variables, which the Lock then has.
+// HasEnvFiles reports whether any of the Sources names env files, whose variables are then in the Lock.
 func (t *Template) HasEnvFiles() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(t.Sources)), func(s Source) bool { return s.EnvFiles != "" })
 }
 
-// IsProgram reports whether a component is a part of the user's program: it has a source folder, is built, has the
-// image of one that is built, or gets the variables of .env in the lab.
+// IsProgram reports whether a component is part of the user's own program. That is the case if it has a source folder,
+// is built, uses the image of a component that is built, or gets the variables of .env in the lab.
 func (t *Template) IsProgram(component string) bool {
 	s := t.Images[component]
 	if s == nil {
@@ -57,12 +57,13 @@ func (t *Template) IsProgram(component string) bool {
 // Setting is the value of a variable for a component.
 type Setting struct {
 	Value string
-	// Passed means that its processes get the variable. Otherwise the value only serves for ${NAME} in its recipe.
+	// Passed means that the component's processes get the variable. Otherwise the value is only used for ${NAME} in the
+	// component's recipe.
 	Passed bool
 }
 
-// SettingsOf returns the variables that count for a component, by name. Its own win over those of the components that
-// it extends, and those over the ones of the program.
+// SettingsOf returns the variables that apply to a component, by name. The component's own variables override the
+// variables of the components that it extends, which in turn override the variables of the program.
 func (t *Template) SettingsOf(component string, all config.Variables) map[string]Setting {
 	g := t.App.Graph
 	settings := map[string]Setting{}
@@ -83,7 +84,7 @@ func (t *Template) SettingsOf(component string, all config.Variables) map[string
 	return settings
 }
 
-// WithVariables returns a template whose components have the variables of an environment or of the lab.
+// WithVariables returns a template whose components have the given variables of an environment or of the lab.
 func (t *Template) WithVariables(all config.Variables) *Template {
 	if len(all) == 0 {
 		return t
@@ -116,7 +117,7 @@ func (t *Template) WithVariables(all config.Variables) *Template {
 	return with
 }
 
-// UsersOf returns the components for which a variable counts.
+// UsersOf returns the components that get a variable, or that use it in their image settings.
 func (t *Template) UsersOf(v config.Variable) (components []string) {
 	for _, c := range t.App.Graph.Components() {
 		s, ok := t.SettingsOf(c.Name, config.Variables{v: ""})[v.Name]
@@ -127,7 +128,7 @@ func (t *Template) UsersOf(v config.Variable) (components []string) {
 	return components
 }
 
-// withEnvFiles returns a template whose Sources also have the variables of their files.
+// withEnvFiles returns a template whose components with Sources also have the variables of their env files.
 func (t *Template) withEnvFiles(l Lock) *Template {
 	if len(l.Variables) == 0 {
 		return t
@@ -141,7 +142,8 @@ func (t *Template) withEnvFiles(l Lock) *Template {
 	})
 }
 
-// withEnv adds variables to those that components have, which win. It changes the maps that it gets.
+// withEnv returns a copy of the template in which each component also has the variables that valuesOf returns.
+// Variables that a component already has take precedence. withEnv modifies the maps that valuesOf returns.
 func (t *Template) withEnv(of func(component string) map[string]string) *Template {
 	g := t.App.Graph
 	policies := map[string]model.Policy{}
@@ -163,7 +165,7 @@ func (t *Template) withEnv(of func(component string) map[string]string) *Templat
 	return &with
 }
 
-// machineOf returns the properties of the machine of an image.
+// imageMachineProperties returns the properties of the machine that runs an image.
 func (t *Template) machineOf(l Lock, component string) map[string]string {
 	properties := maps.Clone(l.Components[component].Properties)
 	if env := t.App.Graph.Policy(component).Variables; env != "" && properties != nil {
