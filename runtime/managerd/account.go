@@ -19,7 +19,7 @@ import (
 
 // agentAccount returns the broker account of one agent. The password is derived from seed and the machine's key, so
 // creating the same machine again yields the same password. The next machine at the same path gets a different one.
-func account(seed []byte, key target.Key) bus.Account {
+func agentAccount(seed []byte, key target.Key) bus.Account {
 	sum := hmac.New(sha256.New, seed)
 	sum.Write([]byte(key.Token())) // a hash never fails
 	a := bus.AgentAccount(key.Domain, key.App, key.Scope)
@@ -29,7 +29,7 @@ func account(seed []byte, key target.Key) bus.Account {
 
 // readOrCreateSeed reads the secret in a data folder from which the agents' passwords are derived. It creates the
 // secret on first use.
-func readSeed(dir string) ([]byte, error) {
+func readOrCreateSeed(dir string) ([]byte, error) {
 	file := filepath.Join(dir, "seed")
 	text, err := os.ReadFile(file)
 	if err == nil {

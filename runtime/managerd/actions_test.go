@@ -21,7 +21,7 @@ func TestRecordsOfAllVersionsHaveTheSameActions(t *testing.T) {
 		manager.SetRecipes{},
 		manager.SetRule{Do: manager.Freeze},
 	} {
-		if text, action := describe(op); status.OlderAction("operation", text.String()) != action {
+		if text, action := describeOperation(op); status.OlderAction("operation", text.String()) != action {
 			t.Errorf("%q is not read as %+v", text, action)
 		}
 	}

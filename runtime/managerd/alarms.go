@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	alarmWebhook = "alarm.webhook"
-	maxSubject   = 100 // the maximum number of characters of an alarm in a mail subject
+	alarmWebhookKey = "alarm.webhook"
+	maxSubject      = 100 // the maximum number of characters of an alarm in a mail subject
 )
 
 // errNoReceiver means that a channel for alarms is not configured.
@@ -26,14 +26,14 @@ var errNoReceiver = i18n.Errorf("alarms are sent nowhere: write alarm.recipients
 
 // startSendingAlarms sends alarms in the background, unless a previous process has already sent them. It posts the
 // result to the event loop.
-func (m *Manager) notify(ctx context.Context, e manager.Notify) {
+func (m *Manager) startSendingAlarms(ctx context.Context, e manager.Notify) {
 	m.work.Go(func() {
 		done := manager.OutsideDone{App: e.App, ID: e.ID}
 		if !m.executed.has(e.ID) {
 			err := m.sendAlarms(ctx, e)
 			done.Partial = errors.Is(err, mail.ErrPartial)
 			if err == nil || done.Partial {
-				m.noteExecuted(e.App, e.ID)
+				m.markExecuted(e.App, e.ID)
 			}
 			if !errors.Is(err, errNoReceiver) {
 				done.Error = i18n.FromError(err)
@@ -47,7 +47,7 @@ func (m *Manager) notify(ctx context.Context, e manager.Notify) {
 }
 
 // sendTestAlarm sends a test message through each configured channel.
-func (m *Manager) testAlarm(ctx context.Context, e manager.Outside) error {
+func (m *Manager) sendTestAlarm(ctx context.Context, e manager.Outside) error {
 	var results []error
 	for _, channel := range automation.Channels {
 		test := manager.Notify{ID: e.ID, App: e.App, Channel: channel, Alarms: []string{"this is only a test"}}
@@ -99,10 +99,10 @@ func (m *Manager) sendAlarms(ctx context.Context, e manager.Notify) error {
 	text := prefix + strings.Join(e.Alarms, "\n"+prefix)
 
 	if e.Channel == command.Webhook {
-		if p.All()[alarmWebhook] == "" {
+		if p.All()[alarmWebhookKey] == "" {
 			return errNoReceiver
 		}
-		_, err = m.postWebhook(ctx, alarmWebhook, webhook.Message{ID: e.ID, App: e.App, Text: text})
+		_, err = m.postWebhook(ctx, alarmWebhookKey, webhook.Message{ID: e.ID, App: e.App, Text: text})
 		return err
 	}
 
@@ -114,6 +114,6 @@ func (m *Manager) sendAlarms(ctx context.Context, e manager.Notify) error {
 	}
 
 	text = fmt.Sprintf("Subject: %s%.*s\n%s", prefix, maxSubject, e.Alarms[0], text)
-	_, err = m.email(ctx, e.App, mail.Message{ID: e.ID, To: to, Text: text})
+	_, err = m.sendEmail(ctx, e.App, mail.Message{ID: e.ID, To: to, Text: text})
 	return err
 }

@@ -11,14 +11,14 @@ func TestAnAgentWhoseClockIsBehindIsHeardAfterTheBacklog(t *testing.T) {
 	old := opened.Add(-time.Hour)
 
 	b := backlog{opened: opened}
-	b.connected(connected)
-	if !b.has(old, connected) || b.has(connected, connected) {
+	b.recordConnection(connected)
+	if !b.contains(old, connected) || b.contains(connected, connected) {
 		t.Error("directly after the connection, exactly the older heartbeats must be ignored")
 	}
 
-	later := connected.Add(backlogTime)
-	b.connected(later)
-	if b.has(old, later) {
+	later := connected.Add(backlogWindow)
+	b.recordConnection(later)
+	if b.contains(old, later) {
 		t.Error("an agent whose clock is an hour behind is still ignored")
 	}
 }

@@ -17,7 +17,7 @@ func (m *Manager) AdmitAgents(ctx context.Context) (err error) {
 		for _, st := range app.Statuses {
 			if st.Machine && st.State != lifecycle.NotDeployed {
 				key := target.Key{Domain: m.cfg.Domain, App: app.Name, Scope: st.Path, Gen: st.Gen}
-				err = errors.Join(err, m.machines.admit(ctx, m.machines.brokerAccess(), key))
+				err = errors.Join(err, m.machines.ensureAccount(ctx, m.machines.brokerAccess(), key))
 			}
 		}
 	}

@@ -153,7 +153,7 @@ func (r *reaper) open(client *rpc.Client) (*Manager, error) {
 			b, err := open(id, crashListener{l, r})
 			return mouth{b, r}, err
 		},
-	}.filled()
+	}.withDefaults()
 
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		return nil, err
@@ -164,20 +164,20 @@ func (r *reaper) open(client *rpc.Client) (*Manager, error) {
 		return nil, err
 	}
 
-	j.die = func(after bool) error {
+	j.crashHook = func(after bool) error {
 		if !after {
 			r.at(beforeRecord)
 			return nil
 		}
 
 		if r.at(afterRecord)%7 == 6 {
-			j.compact()
+			j.startCompaction()
 		}
 
 		return nil
 	}
 
-	return start(context.Background(), c, j, restored)
+	return startManager(context.Background(), c, j, restored)
 }
 
 // mouth and ears are the two sides of a bus that may kill the process at each call.

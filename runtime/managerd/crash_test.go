@@ -137,7 +137,7 @@ func (w *world) play(ctx context.Context) error {
 func (w *world) over0() error {
 	select {
 	case <-w.ended:
-		return w.over()
+		return w.stoppedError()
 	default:
 		return nil
 	}
@@ -196,6 +196,6 @@ func TestARestartChangesNothing(t *testing.T) { // MG-2, LC-111, LC-112
 }
 
 func operationWords(op manager.Op) string {
-	text, _ := describe(op)
+	text, _ := describeOperation(op)
 	return text.String()
 }

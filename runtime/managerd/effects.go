@@ -21,13 +21,13 @@ type effectHandler struct{ m *Manager }
 // handled (MS-74). The journal comes first so that no acknowledged message is lost.
 func (h effectHandler) Record(steps []eventloop.Step) error {
 	m := h.m
-	m.retarget = m.retarget || slices.ContainsFunc(steps, retargets)
-	if err := m.commit(steps); err != nil {
+	m.targetsChanged = m.targetsChanged || slices.ContainsFunc(steps, affectsTargets)
+	if err := m.commitSteps(steps); err != nil {
 		return err
 	}
 
 	for _, s := range steps {
-		if passed, ok := s.Event.(barrier); ok {
+		if passed, ok := s.Event.(syncEvent); ok {
 			close(passed)
 		}
 
@@ -47,19 +47,19 @@ func (h effectHandler) Record(steps []eventloop.Step) error {
 
 // commitSteps stores the steps, updates the snapshots and publishes the feed events under one lock, so that the three
 // always agree; see Snapshot.
-func (m *Manager) commit(steps []eventloop.Step) error {
-	m.committing.Lock()
-	defer m.committing.Unlock()
+func (m *Manager) commitSteps(steps []eventloop.Step) error {
+	m.commitMu.Lock()
+	defer m.commitMu.Unlock()
 
-	if err := m.store.record(steps); err != nil {
+	if err := m.store.recordSteps(steps); err != nil {
 		return err
 	}
 
-	m.show()
+	m.updateViews()
 
 	for _, s := range steps {
 		for _, e := range s.Effects {
-			m.notice(e)
+			m.publishNotification(e)
 		}
 	}
 
@@ -72,13 +72,13 @@ func (h effectHandler) Do(ctx context.Context, e fsm.Effect) {
 	m := h.m
 	switch e := e.(type) {
 	case fsm.Publish:
-		m.publishInTurn(ctx, e)
+		m.publishInOrder(ctx, e)
 	case fsm.Bind:
 		m.subscriptions.Bind(m.bus, e.To)
 	case fsm.Unbind:
 		m.subscriptions.Unbind(m.bus, e.To)
 	case manager.Answer:
-		m.answer(e)
+		m.deliverAnswer(e)
 	case manager.CreateMachine:
 		m.machines.create(ctx, e.Machine)
 	case manager.TerminateMachine:
@@ -86,13 +86,13 @@ func (h effectHandler) Do(ctx context.Context, e fsm.Effect) {
 	case manager.QueryMachine:
 		m.machines.query(ctx, e.Machine)
 	case manager.Supply:
-		m.supply(ctx, e)
+		m.startSupplyingFiles(ctx, e)
 	case manager.DropApplication:
-		m.drop(ctx, e.App)
+		m.deleteBrokerObjects(ctx, e.App)
 	case manager.Notify:
-		m.notify(ctx, e)
+		m.startSendingAlarms(ctx, e)
 	case manager.Outside:
-		m.outside(ctx, e)
+		m.startInstruction(ctx, e)
 	}
 }
 
@@ -113,7 +113,7 @@ func (m *Manager) publish(p fsm.Publish) {
 }
 
 // deliverAnswer passes the result of an operation to the caller of Do that waits for it.
-func (m *Manager) answer(a manager.Answer) {
+func (m *Manager) deliverAnswer(a manager.Answer) {
 	m.mu.Lock()
 	waits := m.answers[a.ID]
 	delete(m.answers, a.ID)
@@ -126,14 +126,14 @@ func (m *Manager) answer(a manager.Answer) {
 
 // startSupplyingFiles reads the files that an agent requested in the background, and posts them to the event loop in
 // chunks (MS-65).
-func (m *Manager) supply(ctx context.Context, s manager.Supply) {
+func (m *Manager) startSupplyingFiles(ctx context.Context, s manager.Supply) {
 	m.work.Go(func() {
 		for _, digest := range s.Items {
 			if ctx.Err() != nil {
 				return
 			}
 
-			if err := m.send(s, digest); err != nil {
+			if err := m.postFileChunks(s, digest); err != nil {
 				m.log.Warn("an agent requested a file that does not exist",
 					"app", s.App, "instance", s.Path, "error", err)
 				m.loop.Post(manager.Chunk{
@@ -147,7 +147,7 @@ func (m *Manager) supply(ctx context.Context, s manager.Supply) {
 }
 
 // postFileChunks posts the requested range of one file to the event loop, in chunks.
-func (m *Manager) send(s manager.Supply, digest string) error {
+func (m *Manager) postFileChunks(s manager.Supply, digest string) error {
 	for offset := s.Offset; ; {
 		piece, total, err := m.store.Blob(digest, offset, message.MaxChunk)
 		if err != nil {
@@ -173,10 +173,10 @@ func (m *Manager) send(s manager.Supply, digest string) error {
 
 // deleteBrokerObjects deletes the broker objects of a deleted application in the background, if the broker can be
 // reached. Close waits for this.
-func (m *Manager) drop(ctx context.Context, app string) {
-	limit := queueLimit
-	if m.away() {
-		limit = awayLimit
+func (m *Manager) deleteBrokerObjects(ctx context.Context, app string) {
+	limit := queueTimeout
+	if m.isBrokerUnavailable() {
+		limit = unavailableBrokerTimeout
 	}
 
 	m.work.Go(func() {
@@ -190,12 +190,12 @@ func (m *Manager) drop(ctx context.Context, app string) {
 
 // publishNotification forwards an effect that is a notification to the feed, the log or Config.Output (MG-70). It
 // ignores other effects.
-func (m *Manager) notice(e fsm.Effect) {
+func (m *Manager) publishNotification(e fsm.Effect) {
 	switch e := e.(type) {
 	case manager.Changed:
 		reason := e.Reason()
 		m.feed.Publish(feed.Event{
-			What:     whatOf(e),
+			What:     feedKindOf(e),
 			App:      e.App,
 			Path:     e.Path,
 			From:     e.From,
@@ -211,7 +211,7 @@ func (m *Manager) notice(e fsm.Effect) {
 			"from", e.From.String(), "to", e.To.String(), "cause", reason)
 
 	case manager.Finished:
-		m.answered(e)
+		m.recordSwitchResult(e)
 
 		m.feed.Publish(feed.Event{
 			What:  feed.Finished,
@@ -283,7 +283,7 @@ func (m *Manager) notice(e fsm.Effect) {
 }
 
 // feedKindOf returns the kind of feed event for a change of an instance.
-func whatOf(e manager.Changed) feed.What {
+func feedKindOf(e manager.Changed) feed.What {
 	switch {
 	case e.Created:
 		return feed.Created
@@ -294,32 +294,32 @@ func whatOf(e manager.Changed) feed.What {
 }
 
 // busListener converts the callbacks of the bus into events for the state machine.
-type listener struct{ m *Manager }
+type busListener struct{ m *Manager }
 
 // Connected tells the state machine that the broker is connected.
-func (l listener) Connected() {
-	l.m.backlog.connected(l.m.cfg.Now())
+func (l busListener) Connected() {
+	l.m.backlog.recordConnection(l.m.cfg.Now())
 	l.m.loop.Post(fsm.Connected{})
 }
 
 // Lost tells the state machine that the connection to the broker was lost.
-func (l listener) Lost(reason error) {
+func (l busListener) Lost(reason error) {
 	l.m.log.Warn("the connection to the broker was lost", "error", reason)
 	l.m.loop.Post(fsm.Lost{Reason: i18n.FromError(reason).String()})
 }
 
 // Delivered posts a received message to the state machine; it is acknowledged once its step is stored. Usage reports
 // and requests for secrets bypass the state machine, and stale heartbeats are dropped.
-func (l listener) Delivered(d bus.Delivery) {
+func (l busListener) Delivered(d bus.Delivery) {
 	m := l.m
-	if m.usage.take(d.Msg) {
+	if m.usage.handleReport(d.Msg) {
 		d.Ack()
 		return
 	}
 
 	if _, ok := d.Msg.Body.(*message.SecretWant); ok {
 		select {
-		case m.wants <- d.Msg:
+		case m.secretRequests <- d.Msg:
 		default:
 		}
 		d.Ack()
@@ -329,7 +329,7 @@ func (l listener) Delivered(d bus.Delivery) {
 	// Stale heartbeats are dropped, except from an agent that asks for its model. Such an agent has no states to
 	// confirm, and should not have to wait for its next heartbeat.
 	beat, ok := d.Msg.Body.(*message.AgentHeartbeat)
-	if ok && !beat.ModelRequired && m.backlog.has(d.Msg.Time, m.cfg.Now()) {
+	if ok && !beat.ModelRequired && m.backlog.contains(d.Msg.Time, m.cfg.Now()) {
 		d.Ack()
 		return
 	}
@@ -342,10 +342,10 @@ func (l listener) Delivered(d bus.Delivery) {
 }
 
 // Confirmed does nothing, because the state machine does not track confirmations.
-func (l listener) Confirmed(*message.Envelope) {}
+func (l busListener) Confirmed(*message.Envelope) {}
 
 // Returned gives an undeliverable message back to the state machine, unless it is a secret or transient.
-func (l listener) Returned(to message.Target, msg *message.Envelope) {
+func (l busListener) Returned(to message.Target, msg *message.Envelope) {
 	// those are requested again
 	if _, secret := msg.Body.(*message.SecretGive); !secret && !message.Transient(msg.Body) {
 		l.m.loop.Post(fsm.Returned{To: to, Msg: msg})
@@ -353,15 +353,15 @@ func (l listener) Returned(to message.Target, msg *message.Envelope) {
 }
 
 // Blocked reports that the broker has stopped accepting messages or, if reason is "", that it accepts them again.
-func (l listener) Blocked(reason string) {
+func (l busListener) Blocked(reason string) {
 	if reason != "" {
 		l.m.log.Warn("the broker accepts no messages", "reason", reason)
 	}
 	l.m.loop.Post(fsm.Blocked{Reason: reason})
-	l.m.feed.Publish(feed.Event{What: feed.Said, Text: blockedWords(reason)})
+	l.m.feed.Publish(feed.Event{What: feed.Said, Text: blockedText(reason)})
 }
 
-func blockedWords(reason string) i18n.Text {
+func blockedText(reason string) i18n.Text {
 	if reason == "" {
 		return "the broker accepts messages again"
 	}
@@ -369,7 +369,7 @@ func blockedWords(reason string) i18n.Text {
 }
 
 // Failed logs and publishes that the broker has refused the manager.
-func (l listener) Failed(err error) {
+func (l busListener) Failed(err error) {
 	l.m.log.Error("the broker refuses the manager", "error", err)
 	l.m.feed.Publish(feed.Event{What: feed.Said, Text: i18n.Textf("the broker refuses the manager: %s",
 		i18n.FromError(err))})

@@ -192,11 +192,11 @@ func process(t *testing.T, o orders) (out string, err error) {
 	c.Stdout = &all
 	c.Stderr = &all
 
-	life, err := c.StdinPipe() // it is closed when this process ends, for any reason
+	managerCtx, err := c.StdinPipe() // it is closed when this process ends, for any reason
 	if err != nil {
 		return "", err
 	}
-	defer life.Close()
+	defer managerCtx.Close()
 
 	err = c.Run()
 	var exit *exec.ExitError

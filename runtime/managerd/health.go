@@ -4,17 +4,17 @@ import "context"
 
 // syncEvent is an event that the state machine ignores. The channel is closed once all earlier events are stored and
 // visible in the snapshots.
-type barrier chan struct{}
+type syncEvent chan struct{}
 
 // Sync waits until the event loop has handled all events that were posted before the call. It writes nothing.
 func (m *Manager) Sync(ctx context.Context) error {
-	passed := make(barrier)
+	passed := make(syncEvent)
 	m.loop.Post(passed)
 	select {
 	case <-passed:
 		return nil
 	case <-m.ended:
-		return m.over()
+		return m.stoppedError()
 	case <-ctx.Done():
 		return ctx.Err()
 	}

@@ -19,7 +19,7 @@ type heldMessages struct {
 }
 
 // pathStoppedBy returns the path of the instance whose process a message stops, or "" if it stops none.
-func stoppedBy(body message.Body) string {
+func pathStoppedBy(body message.Body) string {
 	switch b := body.(type) {
 	case *message.InstanceRequest:
 		if b.Status != lifecycle.DeployedStarted && !b.DryRun {
@@ -35,7 +35,7 @@ func stoppedBy(body message.Body) string {
 }
 
 // pathStartedBy returns the path of the instance that a message starts, or "" if it starts none.
-func startedBy(body message.Body) string {
+func pathStartedBy(body message.Body) string {
 	request, isRequest := body.(*message.InstanceRequest)
 	if !isRequest || request.Status != lifecycle.DeployedStarted || request.DryRun {
 		return ""
@@ -80,7 +80,7 @@ func (h *heldMessages) release(to message.Target, send func(fsm.Publish)) {
 
 // publishInOrder publishes a message immediately or, if it or an earlier message to the same agent needs a hook, in the
 // background after that hook.
-func (m *Manager) publishInTurn(ctx context.Context, p fsm.Publish) {
+func (m *Manager) publishInOrder(ctx context.Context, p fsm.Publish) {
 	held, first := m.held.hold(p, m.needsStopHook(p) || m.needsStartHook(p))
 	if !held {
 		m.publish(p)
@@ -92,11 +92,11 @@ func (m *Manager) publishInTurn(ctx context.Context, p fsm.Publish) {
 }
 
 func (m *Manager) needsStopHook(p fsm.Publish) bool {
-	return m.cfg.BeforeStop != nil && stoppedBy(p.Msg.Body) != ""
+	return m.cfg.BeforeStop != nil && pathStoppedBy(p.Msg.Body) != ""
 }
 
 func (m *Manager) needsStartHook(p fsm.Publish) bool {
-	return m.cfg.BeforeStart != nil && startedBy(p.Msg.Body) != ""
+	return m.cfg.BeforeStart != nil && pathStartedBy(p.Msg.Body) != ""
 }
 
 // publishAfterHook calls the hook that a message needs, if any, and then publishes the message unless the hook refuses
@@ -105,9 +105,9 @@ func (m *Manager) publishAfterHook(ctx context.Context, p fsm.Publish) {
 	var refusal error
 	switch {
 	case m.needsStopHook(p):
-		m.cfg.BeforeStop(ctx, p.To.App, stoppedBy(p.Msg.Body))
+		m.cfg.BeforeStop(ctx, p.To.App, pathStoppedBy(p.Msg.Body))
 	case m.needsStartHook(p):
-		refusal = m.cfg.BeforeStart(ctx, p.To.App, startedBy(p.Msg.Body))
+		refusal = m.cfg.BeforeStart(ctx, p.To.App, pathStartedBy(p.Msg.Body))
 	}
 
 	switch {

@@ -22,7 +22,7 @@ func TestMessagesWaitBehindAHeldStop(t *testing.T) {
 	expect := func(machine string, state lifecycle.State, wantHeld, wantFirst bool) {
 		t.Helper()
 		msg := &message.Envelope{Body: &message.InstanceRequest{Path: machine + "/it", Status: state}}
-		held, first := h.hold(fsm.Publish{To: message.Agent("a", machine), Msg: msg}, stoppedBy(msg.Body) != "")
+		held, first := h.hold(fsm.Publish{To: message.Agent("a", machine), Msg: msg}, pathStoppedBy(msg.Body) != "")
 		if held != wantHeld || first != wantFirst {
 			t.Errorf("%v for %s: held %t, first %t", state, machine, held, first)
 		}

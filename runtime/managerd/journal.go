@@ -26,12 +26,12 @@ type journal struct {
 	state *manager.Manager // used by the event loop only
 	log   *slog.Logger
 
-	compacting sync.WaitGroup
-	busy       chan struct{} // holds one value while a snapshot is being written
-	lost       bool          // a step could not be stored, so no later state may be stored either
+	compacting  sync.WaitGroup
+	busy        chan struct{} // holds one value while a snapshot is being written
+	hasLostStep bool          // a step could not be stored, so no later state may be stored either
 
 	// crashHook lets tests simulate a crash before or after steps are stored. It is nil otherwise.
-	die func(after bool) error
+	crashHook func(after bool) error
 }
 
 // openJournal opens the store and restores the state machine of the previous process. It also returns the event that
@@ -75,14 +75,14 @@ func openJournal(c Config) (*journal, fsm.Event, error) {
 
 // recordSteps stores the steps that changed the state, in order, and starts a compaction if one is due. The event loop
 // calls it.
-func (j *journal) record(steps []eventloop.Step) error {
+func (j *journal) recordSteps(steps []eventloop.Step) error {
 	var keep []store.Step
 	for _, s := range steps {
 		if s.Saves {
 			keep = append(keep, store.Step{
 				At:      s.At,
 				Event:   manager.JournalEvent(s.Event, s.Effects),
-				History: history(s),
+				History: historyRecords(s),
 			})
 		}
 	}
@@ -91,35 +91,35 @@ func (j *journal) record(steps []eventloop.Step) error {
 		return nil
 	}
 
-	if err := j.append(keep); err != nil {
-		j.lost = true
+	if err := j.appendSteps(keep); err != nil {
+		j.hasLostStep = true
 		return err
 	}
 
 	if j.Due() {
-		j.compact()
+		j.startCompaction()
 	}
 
 	return nil
 }
 
 // appendSteps appends steps to the store, and calls crashHook before and after if it is set.
-func (j *journal) append(keep []store.Step) error {
-	if j.die != nil {
-		if err := j.die(false); err != nil {
+func (j *journal) appendSteps(steps []store.Step) error {
+	if j.crashHook != nil {
+		if err := j.crashHook(false); err != nil {
 			return err
 		}
 	}
 
-	if err := j.Append(keep); err != nil || j.die == nil {
+	if err := j.Append(steps); err != nil || j.crashHook == nil {
 		return err
 	}
 
-	return j.die(true)
+	return j.crashHook(true)
 }
 
 // startCompaction writes a snapshot in the background, unless one is already being written.
-func (j *journal) compact() {
+func (j *journal) startCompaction() {
 	select {
 	case j.busy <- struct{}{}:
 	default:
@@ -140,7 +140,7 @@ func (j *journal) compact() {
 // has stopped.
 func (j *journal) close() error {
 	j.compacting.Wait()
-	if j.lost {
+	if j.hasLostStep {
 		return j.Close()
 	}
 	return errors.Join(j.Compact(j.state.Journal(), j.Mark()), j.Close())
@@ -156,30 +156,30 @@ func changeKind(e manager.Changed) string {
 }
 
 // recordList collects the history records of one step.
-type records struct {
+type recordList struct {
 	at   time.Time
 	list []store.Record
 }
 
-func (h *records) add(kind, app, instance, id string, text i18n.Text) *store.Record {
+func (h *recordList) add(kind, app, instance, id string, text i18n.Text) *store.Record {
 	h.list = append(h.list, store.Record{At: h.at, Kind: kind, App: app, Instance: instance, Operation: id, Text: text})
 	return &h.list[len(h.list)-1]
 }
 
-func (h *records) addOperation(app, id string, op manager.Op) *store.Record {
+func (h *recordList) addOperation(app, id string, op manager.Op) *store.Record {
 	r := h.add("operation", app, "", id, "")
-	r.Text, r.Action = describe(op)
+	r.Text, r.Action = describeOperation(op)
 	return r
 }
 
 // historyRecords returns the records that describe a step in the history that users read.
-func history(s eventloop.Step) []store.Record {
-	h := &records{at: s.At}
+func historyRecords(s eventloop.Step) []store.Record {
+	h := &recordList{at: s.At}
 	add := h.add
 	do, _ := s.Event.(manager.Do)
 	switch e := s.Event.(type) {
 	case manager.Do:
-		h.addOperation(e.App, e.ID, e.Op).Failed = whollyRefused(e, s)
+		h.addOperation(e.App, e.ID, e.Op).Failed = isWhollyRefused(e, s)
 	case manager.MachineCreated:
 		if e.Error == "" {
 			add("created", e.App, e.Path, "", i18n.Textf("machine of generation %d", e.Gen))
@@ -193,7 +193,7 @@ func history(s eventloop.Step) []store.Record {
 	for _, e := range s.Effects {
 		switch e := e.(type) {
 		case manager.Changed:
-			r := add(changeKind(e), e.App, e.Path, e.ID, changeWords(e))
+			r := add(changeKind(e), e.App, e.Path, e.ID, changeText(e))
 			r.From = e.From.String()
 			r.To = e.To.String()
 			r.Failed = e.Failure != nil
@@ -250,7 +250,7 @@ func history(s eventloop.Step) []store.Record {
 
 // isWhollyRefused reports whether a step executed nothing of an operation. A bulk operation continues after an error,
 // so it is only wholly refused if its instance does not exist.
-func whollyRefused(do manager.Do, s eventloop.Step) bool {
+func isWhollyRefused(do manager.Do, s eventloop.Step) bool {
 	for _, e := range s.Effects {
 		if a, ok := e.(manager.Answer); ok && a.ID == do.ID && len(a.Errors) > 0 {
 			switch do.Op.(type) {
@@ -265,7 +265,7 @@ func whollyRefused(do manager.Do, s eventloop.Step) bool {
 }
 
 // changeText returns the reason for a change, followed by its failure if that adds information.
-func changeWords(e manager.Changed) i18n.Text {
+func changeText(e manager.Changed) i18n.Text {
 	if e.Failure == nil || e.Failure.Message == e.Reason().String() {
 		return e.Reason()
 	}
@@ -292,14 +292,14 @@ func refusedAction(err error) status.Action {
 		return status.Action{Verb: status.VerbOther}
 	}
 
-	_, action := describe(refusal.Request)
+	_, action := describeOperation(refusal.Request)
 	action.Reason = i18n.FromError(refusal.Reason)
 	return action
 }
 
 // describeOperation returns the text and the action that stand for an operation in the history. They omit its content,
 // because files, graphs and properties may contain secrets.
-func describe(op manager.Op) (i18n.Text, status.Action) {
+func describeOperation(op manager.Op) (i18n.Text, status.Action) {
 	switch op := op.(type) {
 	case manager.Request:
 		action := status.Action{Verb: status.VerbRequest, Path: op.Path, State: op.State}
@@ -322,7 +322,7 @@ func describe(op manager.Op) (i18n.Text, status.Action) {
 		return i18n.Textf("rename %s to %s", op.Path, op.Name), action
 	}
 
-	if text := otherWords(op); text != "" {
+	if text := otherOperationText(op); text != "" {
 		return text, status.Action{Verb: status.VerbOther}
 	}
 
@@ -331,7 +331,7 @@ func describe(op manager.Op) (i18n.Text, status.Action) {
 }
 
 // otherOperationText describes the operations that have no verb of their own. It returns "" for internal operations.
-func otherWords(op manager.Op) i18n.Text {
+func otherOperationText(op manager.Op) i18n.Text {
 	switch op := op.(type) {
 	case manager.Replicate:
 		return i18n.Textf("replicate %s as %s", op.Path, op.Name)
@@ -368,7 +368,7 @@ func Peek(dir string, log *slog.Logger) ([]App, error) {
 		return nil, nil
 	}
 
-	c := Config{Dir: dir, Log: log}.filled()
+	c := Config{Dir: dir, Log: log}.withDefaults()
 
 	s, err := store.Open(dir, store.Options{Log: log})
 	if err != nil {
@@ -381,20 +381,20 @@ func Peek(dir string, log *slog.Logger) ([]App, error) {
 	}
 
 	m := &Manager{
-		cfg:     c,
-		log:     c.Log,
-		store:   &journal{Store: s, state: manager.Restore(c.stateMachineConfig(), loaded.Journal)},
-		views:   map[string]App{},
-		changed: make(chan struct{}),
-		written: map[string]uint64{},
-		exports: make(chan copies, 1),
+		cfg:              c,
+		log:              c.Log,
+		store:            &journal{Store: s, state: manager.Restore(c.stateMachineConfig(), loaded.Journal)},
+		views:            map[string]App{},
+		viewsChanged:     make(chan struct{}),
+		exportedVersions: map[string]uint64{},
+		exports:          make(chan exportBatch, 1),
 	}
 
 	for _, step := range loaded.Steps {
 		m.store.state.Step(step.At.Local(), step.Event)
 	}
 
-	m.showStored()
+	m.initViews()
 	apps := m.Apps()
 	for i := range apps {
 		apps[i].Automation = apps[i].Automation.Stored()

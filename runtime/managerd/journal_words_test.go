@@ -14,7 +14,7 @@ import (
 func TestBulkOperationsAreRefusedOnlyInPart(t *testing.T) {
 	answer := []fsm.Effect{manager.Answer{ID: "1", Errors: []error{errors.New("it has no target")}}}
 	for op, whole := range map[manager.Op]bool{manager.DeployAndStart{}: false, manager.Restart{Path: "/vm"}: true} {
-		got := history(eventloop.Step{Event: manager.Do{ID: "1", App: "shop", Op: op}, Effects: answer})
+		got := historyRecords(eventloop.Step{Event: manager.Do{ID: "1", App: "shop", Op: op}, Effects: answer})
 		if len(got) != 2 || got[0].Failed != whole || got[1].App != "shop" {
 			t.Errorf("%T: %+v", op, got)
 		}
@@ -31,7 +31,7 @@ func TestFailureIsSaidOnce(t *testing.T) {
 			Failure: &lifecycle.Failure{Operation: "heartbeat", Message: "it is silent"},
 		}
 
-		if got := changeWords(e); got.String() != want {
+		if got := changeText(e); got.String() != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

@@ -25,77 +25,79 @@ import (
 
 // These time limits complement target.Limits.
 const (
-	queryTimeout = 30 * time.Second       // for one query of a machine
-	queryPause   = time.Second            // before the second query of a machine whose agent is silent
-	bootPause    = 5 * time.Second        // before the first query of a new machine whose agent is silent
-	longestPause = 30 * time.Second       // the maximum delay before later queries
-	accountLimit = 90 * time.Second       // to create a broker account; RabbitMQ may still be starting
-	accountPause = 100 * time.Millisecond // before the first retry; it doubles
-	queueLimit   = 10 * time.Second       // to delete the queue of an agent that is gone
+	queryTimeout      = 30 * time.Second       // for one query of a machine
+	queryDelay        = time.Second            // before the second query of a machine whose agent is silent
+	bootQueryDelay    = 5 * time.Second        // before the first query of a new machine whose agent is silent
+	maxQueryDelay     = 30 * time.Second       // the maximum delay before later queries
+	accountTimeout    = 90 * time.Second       // to create a broker account; RabbitMQ may still be starting
+	accountRetryDelay = 100 * time.Millisecond // before the first retry; it doubles
+	queueTimeout      = 10 * time.Second       // to delete the queue of an agent that is gone
 )
 
 // machineWorkers creates, terminates and queries machines outside the event loop. The number of parallel jobs is
 // limited, and each machine has one job at a time (LC-134, LC-135, D-29). The results are posted as events.
 type machineWorkers struct {
-	domain  string
-	targets *target.Registry
-	broker  brokerAccess // guarded by mu, because a broker switch replaces it
-	route   func(target.Key, bus.Settings) (bus.Settings, error)
-	agent   func(app string) map[string]string // nil for no settings
-	invite  func(target.Key) (string, error)   // see Config
-	seed    []byte                             // the secret from which passwords are derived
-	secret  func(app, name string) (string, error)
-	permit  func(m manager.Machine) (map[string]string, error) // see Config; nil permits everything
-	origin  func(m manager.Machine) target.Origin              // see Config; nil for none
-	scripts func(m manager.Machine) string                     // returns the folder of a target's scripts; "" for none
-	options target.Options
-	log     *slog.Logger
-	post    func(fsm.Event)
-	queue   func(ctx context.Context, app, scope string) error // deletes an agent's queue
-	failing func() bool                                        // reports whether the broker cannot be reached
-	silent  func(m manager.Machine) bool                       // reports whether the heartbeats of a machine are awaited
+	domain          string
+	targets         *target.Registry
+	broker          brokerAccess // guarded by mu, because a broker switch replaces it
+	route           func(target.Key, bus.Settings) (bus.Settings, error)
+	agentSettings   func(app string) map[string]string // nil for no settings
+	invite          func(target.Key) (string, error)   // see Config
+	seed            []byte                             // the secret from which passwords are derived
+	secret          func(app, name string) (string, error)
+	permit          func(m manager.Machine) (map[string]string, error) // see Config; nil permits everything
+	origin          func(m manager.Machine) target.Origin              // see Config; nil for none
+	scriptsOf       func(m manager.Machine) string                     // returns the folder of a target's scripts; "" for none
+	options         target.Options
+	log             *slog.Logger
+	post            func(fsm.Event)
+	deleteQueue     func(ctx context.Context, app, scope string) error // deletes an agent's queue
+	isBrokerFailing func() bool                                        // reports whether the broker cannot be reached
+	isAgentSilent   func(m manager.Machine) bool                       // reports whether the heartbeats of a machine are awaited
 
-	properties func(target.Key) map[string]string // returns the properties that a machine's handler gets
+	propertiesOf func(target.Key) map[string]string // returns the properties that a machine's handler gets
 
 	clearHost func(ctx context.Context, m manager.Machine, handler target.Handler, spec target.Spec) // may be nil
 
-	console func(context.Context, target.Spec) (string, error) // see Config
-	seen    sightings
+	console   func(context.Context, target.Spec) (string, error) // see Config
+	sightings sightings
 
 	restarts bool // see manager.Config
 
-	making chan struct{} // semaphore for creations and queries
-	ending chan struct{} // semaphore for terminations, separate so that a hanging creation cannot block them
-	work   sync.WaitGroup
-	mu     sync.Mutex
-	jobs   map[target.Key]*job
+	createSlots    chan struct{} // semaphore for creations and queries
+	terminateSlots chan struct{} // semaphore for terminations, separate so that a hanging creation cannot block them
+	work           sync.WaitGroup
+	mu             sync.Mutex
+	jobs           map[target.Key]*machineJob
 }
 
 // machineJob is the current work for one machine.
-type job struct {
-	ends   bool // the job terminates the machine
-	cancel context.CancelCauseFunc
-	done   chan struct{}
+type machineJob struct {
+	terminates bool // the job terminates the machine
+	cancel     context.CancelCauseFunc
+	done       chan struct{}
 }
 
-func (w *machineWorkers) key(m manager.Machine) target.Key {
+func (w *machineWorkers) keyOf(m manager.Machine) target.Key {
 	return target.Key{Domain: w.domain, App: m.App, Scope: m.Path, Gen: m.Gen}
 }
 
 // startJob runs do in the background, after the current job of the same machine has finished. A job that terminates the
 // machine first cancels the current job (TG-34).
-func (w *machineWorkers) start(ctx context.Context, m manager.Machine, ends bool, do func(ctx context.Context)) {
+func (w *machineWorkers) startJob(
+	ctx context.Context, m manager.Machine, terminates bool, do func(ctx context.Context),
+) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	next := &job{ends: ends, cancel: cancel, done: make(chan struct{})}
-	key := w.key(m)
+	next := &machineJob{terminates: terminates, cancel: cancel, done: make(chan struct{})}
+	key := w.keyOf(m)
 
 	w.mu.Lock()
-	before := w.jobs[key]
+	previous := w.jobs[key]
 	w.jobs[key] = next
 	w.mu.Unlock()
 
-	if before != nil && ends && !before.ends {
-		before.cancel(nil)
+	if previous != nil && terminates && !previous.terminates {
+		previous.cancel(nil)
 	}
 
 	w.work.Go(func() {
@@ -111,18 +113,18 @@ func (w *machineWorkers) start(ctx context.Context, m manager.Machine, ends bool
 			close(next.done)
 		}()
 
-		if before != nil {
-			<-before.done // that job was cancelled, or finishes within target.Limits
+		if previous != nil {
+			<-previous.done // that job was cancelled, or finishes within target.Limits
 		}
 
-		room := w.making
-		if ends {
-			room = w.ending
+		slots := w.createSlots
+		if terminates {
+			slots = w.terminateSlots
 		}
 
 		select {
-		case room <- struct{}{}:
-			defer func() { <-room }()
+		case slots <- struct{}{}:
+			defer func() { <-slots }()
 			do(ctx)
 		case <-ctx.Done():
 			if context.Cause(ctx) == errGivenUp {
@@ -138,11 +140,11 @@ var errGivenUp = i18n.Errorf("it is not wanted any more")
 
 // cancelCreations cancels the creation of all machines of an application. The caller must find the machines that
 // already exist by their label.
-func (w *machineWorkers) giveUp(app string) {
+func (w *machineWorkers) cancelCreations(app string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for key, j := range w.jobs {
-		if key.App == app && !j.ends {
+		if key.App == app && !j.terminates {
 			j.cancel(errGivenUp)
 		}
 	}
@@ -153,10 +155,10 @@ func (w *machineWorkers) wait() { w.work.Wait() }
 
 // create starts a job that creates a machine and then configures it (LC-81). After a restart of the manager, the same
 // key finds the same machine, so the creation continues.
-func (w *machineWorkers) create(life context.Context, m manager.Machine) {
-	w.start(life, m, false, func(ctx context.Context) {
+func (w *machineWorkers) create(managerCtx context.Context, m manager.Machine) {
+	w.startJob(managerCtx, m, false, func(ctx context.Context) {
 		known := m.MachineID != ""
-		handler, spec, h, err := w.spec(m)
+		handler, spec, h, err := w.resolveSpec(m)
 		progress := func(id string, err error) {
 			switch {
 			case ctx.Err() != nil && err != nil && context.Cause(ctx) != errGivenUp:
@@ -170,7 +172,7 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 					Path:      m.Path,
 					Gen:       m.Gen,
 					MachineID: id,
-					Error:     h.hide(reason(err)),
+					Error:     h.maskText(errorReason(err)),
 				})
 
 			case err != nil:
@@ -178,7 +180,7 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 					App:   m.App,
 					Path:  m.Path,
 					Gen:   m.Gen,
-					Error: h.hide(i18n.FromError(err)),
+					Error: h.maskText(i18n.FromError(err)),
 				})
 			}
 		}
@@ -195,18 +197,18 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 			return
 		}
 
-		o := w.observed(ctx, m, h)
+		o := w.convergeOptions(ctx, m, h)
 		o.Made = known
 		o.Created = func(made target.Machine) error {
 			progress(made.ID, nil)
 			m.MachineID = made.ID
-			w.watchConsole(life, m)
+			w.watchConsole(managerCtx, m)
 			return nil
 		}
 
 		made, err := target.Converge(ctx, handler, spec, target.Up, o)
 		if err == nil {
-			err = w.configure(ctx, m, spec, made)
+			err = w.runConfigureScript(ctx, m, spec, made)
 		}
 
 		if err != nil {
@@ -219,28 +221,33 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 		// The agent may exit before its first heartbeat. In clouds, systemd restarts it, so no query is needed there.
 		if w.invite == nil {
 			m.MachineID = made.ID
-			w.queryMachineLater(life, m, bootPause, true)
+			w.queryMachineLater(managerCtx, m, bootQueryDelay, true)
 		}
 	})
 }
 
 // convergeOptions returns the options for target.Converge, with a callback that reports its progress. Errors after ctx
 // is cancelled are not reported as delays.
-func (w *machineWorkers) observed(ctx context.Context, m manager.Machine, h hidden) target.Options {
+func (w *machineWorkers) convergeOptions(ctx context.Context, m manager.Machine, h secretMasker) target.Options {
 	o := w.options
 	advanced := false
 	o.Tell = func(p target.Progress) {
 		if advanced && p.Act == target.ActAdvance && ctx.Err() == nil {
-			w.reportEnded(m, p.Machine, h)
+			w.reportEarlyExit(m, p.Machine, h)
 		}
 
-		w.seen.advance(w.key(m), p, time.Now())
+		w.sightings.recordProgress(w.keyOf(m), p, time.Now())
 		advanced = advanced || p.Act == target.ActAdvance
 		w.log.Debug("machine", "app", m.App, "instance", m.Path, "act",
-			p.Act.String(), "phase", p.Machine.Phase.String(), "why", h.mask(p.Why))
+			p.Act.String(), "phase", p.Machine.Phase.String(), "why", h.maskString(p.Why))
 
 		if p.Failed != nil && ctx.Err() == nil {
-			w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.hide(reason(p.Failed))})
+			w.post(manager.MachineDelayed{
+				App:   m.App,
+				Path:  m.Path,
+				Gen:   m.Gen,
+				Error: h.maskText(errorReason(p.Failed)),
+			})
 		}
 	}
 
@@ -249,19 +256,21 @@ func (w *machineWorkers) observed(ctx context.Context, m manager.Machine, h hidd
 
 // reportEarlyExit reports why a machine that was just started has stopped again, if it has stopped and its target knows
 // the reason.
-func (w *machineWorkers) reportEnded(m manager.Machine, seen target.Machine, h hidden) {
+func (w *machineWorkers) reportEarlyExit(m manager.Machine, seen target.Machine, h secretMasker) {
 	starting := seen.Phase == target.Stopped && w.invite != nil // a cloud reports this for a while after a start
 	if (seen.Phase == target.Stopped || seen.Phase == target.Failing) && seen.Reason != "" && !starting {
-		reason := locale.Restore(h.mask(seen.Reason))
+		reason := locale.Restore(h.maskString(seen.Reason))
 		w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: reason})
 	}
 }
 
 // resolveSpec returns the handler and the specification of a machine, with the secrets in its properties resolved
 // (TG-161). The masker hides these secrets in texts.
-func (w *machineWorkers) spec(m manager.Machine) (handler target.Handler, spec target.Spec, h hidden, err error) {
+func (w *machineWorkers) resolveSpec(
+	m manager.Machine,
+) (handler target.Handler, spec target.Spec, h secretMasker, err error) {
 	spec = target.Spec{
-		Key:        w.key(m),
+		Key:        w.keyOf(m),
 		Component:  m.Component,
 		ID:         m.MachineID,
 		Properties: maps.Clone(m.Properties),
@@ -315,10 +324,10 @@ func (w *machineWorkers) spec(m manager.Machine) (handler target.Handler, spec t
 const InMemory = "in-memory"
 
 // secretMasker lists the secrets that a handler knows and might include in its errors.
-type hidden []string
+type secretMasker []string
 
 // maskString replaces the secrets in text, in plain and in quoted form.
-func (h hidden) mask(text string) string {
+func (h secretMasker) maskString(text string) string {
 	for _, value := range h {
 		quoted := strconv.Quote(value)
 		text = strings.ReplaceAll(text, value, target.Masked)
@@ -327,7 +336,7 @@ func (h hidden) mask(text string) string {
 	return text
 }
 
-func (h hidden) hide(text i18n.Text) i18n.Text { return text.Mask(h.mask) }
+func (h secretMasker) maskText(text i18n.Text) i18n.Text { return text.Mask(h.maskString) }
 
 // userData returns the data that a new machine is created with: an invitation if Config.Invite is set, and otherwise
 // the agent's settings.
@@ -335,19 +344,19 @@ func (w *machineWorkers) userData(ctx context.Context, key target.Key) (string, 
 	if w.invite != nil {
 		return w.invite(key)
 	}
-	return w.settings(ctx, key)
+	return w.fullUserData(ctx, key)
 }
 
 // fullUserData returns the user data with all settings of a machine's agent (MS-43). If agents have their own broker
 // accounts, it first creates the account.
-func (w *machineWorkers) settings(ctx context.Context, key target.Key) (string, error) {
+func (w *machineWorkers) fullUserData(ctx context.Context, key target.Key) (string, error) {
 	to := w.brokerAccess()
-	if err := w.admit(ctx, to, key); err != nil {
+	if err := w.ensureAccount(ctx, to, key); err != nil {
 		return "", err
 	}
 
-	d, err := w.data(to, key)
-	properties := w.properties(key)
+	d, err := w.connectionData(to, key)
+	properties := w.propertiesOf(key)
 	d.Packages = targetkeys.Items(properties[target.PackagesKey])
 	for _, item := range targetkeys.Items(properties[target.VolumesKey]) {
 		if _, folder, invalid := targetkeys.ParseVolume(item); invalid == nil {
@@ -359,10 +368,10 @@ func (w *machineWorkers) settings(ctx context.Context, key target.Key) (string, 
 }
 
 // connectionData returns the settings with which an agent connects to the broker.
-func (w *machineWorkers) data(to brokerAccess, key target.Key) (userdata.Data, error) {
+func (w *machineWorkers) connectionData(to brokerAccess, key target.Key) (userdata.Data, error) {
 	d := userdata.Data{Domain: key.Domain, App: key.App, Scope: key.Scope, Broker: to.settings}
-	if w.agent != nil {
-		d.Agent = w.agent(key.App)
+	if w.agentSettings != nil {
+		d.Agent = w.agentSettings(key.App)
 	}
 
 	if w.route != nil {
@@ -374,7 +383,7 @@ func (w *machineWorkers) data(to brokerAccess, key target.Key) (userdata.Data, e
 	}
 
 	if to.accounts != nil {
-		a := account(w.seed, key)
+		a := agentAccount(w.seed, key)
 		d.Broker.User = a.Name
 		d.Broker.Password = a.Password
 	}
@@ -383,17 +392,17 @@ func (w *machineWorkers) data(to brokerAccess, key target.Key) (userdata.Data, e
 }
 
 // ensureAccount creates the broker account of an agent. It retries, because the broker may be starting or overloaded.
-func (w *machineWorkers) admit(ctx context.Context, to brokerAccess, key target.Key) error {
+func (w *machineWorkers) ensureAccount(ctx context.Context, to brokerAccess, key target.Key) error {
 	if to.accounts == nil {
 		return nil
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, accountLimit)
+	ctx, cancel := context.WithTimeout(ctx, accountTimeout)
 	defer cancel()
 
-	backoff := retry.NewBackoff(accountPause, bootPause)
+	backoff := retry.NewBackoff(accountRetryDelay, bootQueryDelay)
 	for {
-		err := to.accounts.Ensure(ctx, account(w.seed, key))
+		err := to.accounts.Ensure(ctx, agentAccount(w.seed, key))
 		if err == nil {
 			return nil
 		}
@@ -410,13 +419,13 @@ func (w *machineWorkers) admit(ctx context.Context, to brokerAccess, key target.
 // terminate starts a job that terminates a machine, and then removes its agent's account and queue (LC-82). It also
 // runs for a machine without an id, because a creation may have been in progress when the manager stopped.
 func (w *machineWorkers) terminate(ctx context.Context, m manager.TerminateMachine) {
-	w.start(ctx, m.Machine, true, func(ctx context.Context) {
-		handler, spec, h, err := w.spec(m.Machine)
+	w.startJob(ctx, m.Machine, true, func(ctx context.Context) {
+		handler, spec, h, err := w.resolveSpec(m.Machine)
 		if err == nil && !m.Stray && w.clearHost != nil {
 			w.clearHost(ctx, m.Machine, handler, spec)
 		}
 		if err == nil && ctx.Err() == nil {
-			_, err = target.Converge(ctx, handler, spec, target.Gone, w.observed(ctx, m.Machine, h))
+			_, err = target.Converge(ctx, handler, spec, target.Gone, w.convergeOptions(ctx, m.Machine, h))
 		}
 
 		if ctx.Err() != nil {
@@ -424,29 +433,29 @@ func (w *machineWorkers) terminate(ctx context.Context, m manager.TerminateMachi
 		}
 
 		if err == nil {
-			w.seen.forget(spec.Key)
-			w.forget(ctx, spec.Key, m.Stray)
+			w.sightings.forget(spec.Key)
+			w.removeBrokerObjects(ctx, spec.Key, m.Stray)
 		}
 
-		w.post(manager.MachineTerminated{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.hide(i18n.FromError(err))})
+		w.post(manager.MachineTerminated{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.maskText(i18n.FromError(err))})
 	})
 }
 
 // removeBrokerObjects removes the account and the queue of an agent whose machine is gone. Errors are only logged,
 // because queues expire automatically (MS-70).
-func (w *machineWorkers) forget(ctx context.Context, key target.Key, stray bool) {
+func (w *machineWorkers) removeBrokerObjects(ctx context.Context, key target.Key, stray bool) {
 	if stray {
 		return // another machine at the same path may be using them
 	}
 
-	limit := queueLimit
-	if w.failing() {
-		limit = awayLimit
+	limit := queueTimeout
+	if w.isBrokerFailing() {
+		limit = unavailableBrokerTimeout
 	}
 
 	if accounts := w.brokerAccess().accounts; accounts != nil {
 		within, cancel := context.WithTimeout(ctx, limit)
-		if err := accounts.Remove(within, account(w.seed, key).Name); err != nil {
+		if err := accounts.Remove(within, agentAccount(w.seed, key).Name); err != nil {
 			w.log.Warn("remove the broker account of an agent", "app", key.App, "instance", key.Scope, "error", err)
 		}
 		cancel()
@@ -455,7 +464,7 @@ func (w *machineWorkers) forget(ctx context.Context, key target.Key, stray bool)
 	within, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 
-	if err := w.queue(within, key.App, key.Scope); err != nil {
+	if err := w.deleteQueue(within, key.App, key.Scope); err != nil {
 		w.log.Warn("delete the queue of an agent", "app", key.App, "instance", key.Scope, "error", err)
 	}
 }
@@ -465,20 +474,22 @@ func (w *machineWorkers) forget(ctx context.Context, key target.Key, stray bool)
 // handler can do that.
 func (w *machineWorkers) query(ctx context.Context, m manager.Machine) {
 	w.watchConsole(ctx, m)
-	w.queryMachine(ctx, m, queryPause, false)
+	w.queryMachine(ctx, m, queryDelay, false)
 }
 
 // queryMachine starts a job that runs one query. While the agent is silent, the query is repeated with doubling delays,
 // because an agent may say goodbye before its machine stops. started is set if the machine has been started since its
 // agent went silent.
-func (w *machineWorkers) queryMachine(life context.Context, m manager.Machine, pause time.Duration, started bool) {
-	w.start(life, m, false, func(ctx context.Context) {
-		defer func() { w.queryMachineLater(life, m, pause, started) }()
+func (w *machineWorkers) queryMachine(
+	managerCtx context.Context, m manager.Machine, pause time.Duration, started bool,
+) {
+	w.startJob(managerCtx, m, false, func(ctx context.Context) {
+		defer func() { w.queryMachineLater(managerCtx, m, pause, started) }()
 
-		handler, spec, h, err := w.spec(m)
+		handler, spec, h, err := w.resolveSpec(m)
 		var seen target.Machine
 		if err == nil { // the broker may have lost its accounts
-			err = w.admit(ctx, w.brokerAccess(), spec.Key)
+			err = w.ensureAccount(ctx, w.brokerAccess(), spec.Key)
 		}
 
 		if err == nil {
@@ -494,7 +505,7 @@ func (w *machineWorkers) queryMachine(life context.Context, m manager.Machine, p
 		answer := manager.CannotTell
 		switch {
 		case err != nil:
-			w.log.Warn("query a machine", "app", m.App, "instance", m.Path, "error", h.hide(i18n.FromError(err)))
+			w.log.Warn("query a machine", "app", m.App, "instance", m.Path, "error", h.maskText(i18n.FromError(err)))
 		case seen.Phase == target.Absent:
 			answer = manager.NotRunning
 		case seen.Phase == target.Running:
@@ -502,32 +513,37 @@ func (w *machineWorkers) queryMachine(life context.Context, m manager.Machine, p
 		}
 
 		if err == nil {
-			w.seen.locate(spec.Key, seen)
+			w.sightings.recordLocation(spec.Key, seen)
 		}
 
 		w.post(manager.MachineSeen{App: m.App, Path: m.Path, Gen: m.Gen, Running: answer})
 
 		// Only the container engine can start such a machine, which may take days.
 		if err == nil && w.restarts && seen.Phase == target.Creating {
-			w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.hide(engineWords(seen))})
+			w.post(manager.MachineDelayed{
+				App:   m.App,
+				Path:  m.Path,
+				Gen:   m.Gen,
+				Error: h.maskText(engineStatusText(seen)),
+			})
 			return
 		}
 
 		if err == nil && (started || seen.Phase == target.Failing) {
-			w.reportEnded(m, seen, h)
+			w.reportEarlyExit(m, seen, h)
 		}
 
 		if err == nil && (seen.Phase == target.Stopped || seen.Phase == target.Creating) {
 			started = true
-			o := w.observed(ctx, m, h)
+			o := w.convergeOptions(ctx, m, h)
 			o.Made = true
 			o.Limits = cmp.Or(o.Limits, target.DefaultLimits())
-			o.Limits.Missing = queryPause // the machine was just seen, and the next query waits for this one
+			o.Limits.Missing = queryDelay // the machine was just seen, and the next query waits for this one
 
 			_, err := target.Converge(ctx, handler, spec, target.Up, o)
 			if err != nil && ctx.Err() == nil {
 				w.log.Warn("start a machine again", "app", m.App, "instance",
-					m.Path, "error", h.hide(i18n.FromError(err)))
+					m.Path, "error", h.maskText(i18n.FromError(err)))
 			}
 
 			if refusal, ok := errors.AsType[*target.Error](err); ok && refusal.Class == target.Conflict {
@@ -536,7 +552,7 @@ func (w *machineWorkers) queryMachine(life context.Context, m manager.Machine, p
 					App:   m.App,
 					Path:  m.Path,
 					Gen:   m.Gen,
-					Error: h.hide(refusal.ReasonWords()),
+					Error: h.maskText(refusal.ReasonWords()),
 				})
 			}
 		}
@@ -544,7 +560,7 @@ func (w *machineWorkers) queryMachine(life context.Context, m manager.Machine, p
 }
 
 // engineStatusText returns why a container engine is not running a machine at the moment.
-func engineWords(m target.Machine) i18n.Text {
+func engineStatusText(m target.Machine) i18n.Text {
 	activity := m.ActivityWords()
 	switch english := activity.String(); { // the reason and the activity may repeat each other
 	case strings.Contains(m.Reason, english):
@@ -557,17 +573,19 @@ func engineWords(m target.Machine) i18n.Text {
 }
 
 // queryMachineLater queries a machine after a delay, if its agent is still silent then.
-func (w *machineWorkers) queryMachineLater(life context.Context, m manager.Machine, pause time.Duration, started bool) {
+func (w *machineWorkers) queryMachineLater(
+	managerCtx context.Context, m manager.Machine, pause time.Duration, started bool,
+) {
 	w.work.Go(func() {
-		if retry.Sleep(life, pause) == nil && w.silent(m) {
-			w.queryMachine(life, m, min(2*pause, longestPause), started)
+		if retry.Sleep(managerCtx, pause) == nil && w.isAgentSilent(m) {
+			w.queryMachine(managerCtx, m, min(2*pause, maxQueryDelay), started)
 		}
 	})
 }
 
 // errorReason returns the text of an error without its context, for messages that already name the failed operation. It
 // returns "" for nil.
-func reason(err error) i18n.Text {
+func errorReason(err error) i18n.Text {
 	if e, ok := err.(*target.Error); ok { // a wrapped error would lose the text around it
 		return e.ReasonWords()
 	}

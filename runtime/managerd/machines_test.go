@@ -69,21 +69,21 @@ func newBench(t testing.TB, infra *fake.Infra) *bench {
 
 	b := &bench{users: map[string]bus.Account{}}
 	b.machineWorkers = &machineWorkers{
-		domain:  "d",
-		targets: targets,
-		broker:  brokerAccess{accounts: b},
-		seed:    []byte("seed"),
-		log:     slog.New(slog.DiscardHandler),
-		scripts: func(manager.Machine) string { return "" },
-		failing: func() bool { return false },
+		domain:          "d",
+		targets:         targets,
+		broker:          brokerAccess{accounts: b},
+		seed:            []byte("seed"),
+		log:             slog.New(slog.DiscardHandler),
+		scriptsOf:       func(manager.Machine) string { return "" },
+		isBrokerFailing: func() bool { return false },
 
-		properties: func(target.Key) map[string]string { return nil },
+		propertiesOf: func(target.Key) map[string]string { return nil },
 
-		silent: func(manager.Machine) bool { return b.missed.Load() },
-		making: make(chan struct{}, 4),
-		ending: make(chan struct{}, 4),
-		jobs:   map[target.Key]*job{},
-		queue: func(_ context.Context, app, scope string) error {
+		isAgentSilent:  func(manager.Machine) bool { return b.missed.Load() },
+		createSlots:    make(chan struct{}, 4),
+		terminateSlots: make(chan struct{}, 4),
+		jobs:           map[target.Key]*machineJob{},
+		deleteQueue: func(_ context.Context, app, scope string) error {
 			b.mu.Lock()
 			defer b.mu.Unlock()
 			b.gone = append(b.gone, app+scope)
@@ -202,12 +202,12 @@ func TestEndingCancelsConfiguration(t *testing.T) { // TG-34
 func TestCreationThatIsGivenUpIsTold(t *testing.T) {
 	within(t, fake.Script{}, func(ctx context.Context, b *bench, infra *fake.Infra) {
 		infra.Fail(fake.Failure{Op: "create", Class: target.Unavailable, Retry: true})
-		for n := range 2 * cap(b.making) { // some of them wait for a free worker
+		for n := range 2 * cap(b.createSlots) { // some of them wait for a free worker
 			b.create(ctx, vm(fmt.Sprint("/", n), 1))
 		}
 
 		time.Sleep(time.Second)
-		b.giveUp("shop")
+		b.cancelCreations("shop")
 		synctest.Wait()
 
 		ended := 0
@@ -217,7 +217,7 @@ func TestCreationThatIsGivenUpIsTold(t *testing.T) {
 			}
 		}
 
-		if ended != 2*cap(b.making) {
+		if ended != 2*cap(b.createSlots) {
 			t.Errorf("%d ends are told: %v", ended, b.told())
 		}
 	})
@@ -289,9 +289,9 @@ func TestMachineThatEndsAfterItsAgentIsStartedAgain(t *testing.T) {
 		settle()
 		b.missed.Store(true)
 		b.query(ctx, made)
-		time.Sleep(queryPause / 2)
+		time.Sleep(queryDelay / 2)
 		synctest.Wait()
-		infra.Kill(b.key(made), target.Stopped, "docker stop")
+		infra.Kill(b.keyOf(made), target.Stopped, "docker stop")
 		settle()
 		if all := infra.Machines(); len(all) != 1 || all[0].Phase != target.Running {
 			t.Errorf("it stays so: %+v", all)
@@ -314,7 +314,7 @@ func TestRefusedRestartOfAMachineIsReported(t *testing.T) {
 		b.create(ctx, made)
 		settle()
 
-		infra.Kill(b.key(made), target.Stopped, "docker kill")
+		infra.Kill(b.keyOf(made), target.Stopped, "docker kill")
 		infra.Fail(fake.Failure{Op: "advance", Class: target.Conflict})
 
 		before := len(b.told())
@@ -336,7 +336,7 @@ func TestMachineThatEndsBeforeItsFirstHeartbeatIsStartedAgain(t *testing.T) {
 		b.missed.Store(true)
 		b.create(ctx, made)
 		settle()
-		infra.Kill(b.key(made), target.Stopped, "out of memory")
+		infra.Kill(b.keyOf(made), target.Stopped, "out of memory")
 		settle()
 		if all := infra.Machines(); len(all) != 1 || all[0].Phase != target.Running {
 			t.Errorf("it stays so: %+v", all)
@@ -350,12 +350,12 @@ func TestMachineThatIsDeletedDuringItsRestartIsReported(t *testing.T) {
 		made := vm("/a", 1)
 		b.create(ctx, made)
 		settle()
-		infra.Kill(b.key(made), target.Stopped, "docker stop")
+		infra.Kill(b.keyOf(made), target.Stopped, "docker stop")
 		b.missed.Store(true)
 		b.query(ctx, made)
 		synctest.Wait()
-		infra.Kill(b.key(made), target.Absent, "")
-		time.Sleep(longestPause)
+		infra.Kill(b.keyOf(made), target.Absent, "")
+		time.Sleep(maxQueryDelay)
 		if told := strings.Join(b.told(), "\n"); !strings.Contains(told,
 			fmt.Sprintf("Running:%v", manager.NotRunning)) {
 			t.Errorf("the manager is told:\n%s", told)
@@ -401,7 +401,7 @@ func TestOnlyWhatIsGoneIsDead(t *testing.T) { // LC-96, LC-112, TG-112
 		}
 
 		infra.Blind(false)
-		infra.Kill(b.key(made), target.Absent, "shot")
+		infra.Kill(b.keyOf(made), target.Absent, "shot")
 		if got := answer(); got != fmt.Sprint(manager.NotRunning) {
 			t.Errorf("one that vanished: %s", got)
 		}
@@ -430,21 +430,21 @@ func TestAStopCutsNothingShort(t *testing.T) { // LC-110
 
 func TestAccountsOfAgents(t *testing.T) {
 	key := target.Key{Domain: "d", App: "shop", Scope: "/vm", Gen: 1}
-	a := account([]byte("x"), key)
-	again := account([]byte("x"), key)
+	a := agentAccount([]byte("x"), key)
+	again := agentAccount([]byte("x"), key)
 	if a != again {
 		t.Error("the password of a machine changes")
 	}
 
 	key.Gen = 2
 
-	if next := account([]byte("x"), key); next.Password == a.Password || next.Read != a.Read || next.Read == "" {
+	if next := agentAccount([]byte("x"), key); next.Password == a.Password || next.Read != a.Read || next.Read == "" {
 		t.Errorf("the next machine has the account %v", next.Name)
 	}
 
 	dir := t.TempDir()
-	one, err := readSeed(dir)
-	two, err2 := readSeed(dir)
+	one, err := readOrCreateSeed(dir)
+	two, err2 := readOrCreateSeed(dir)
 	if err = errors.Join(err, err2); err != nil || string(one) != string(two) || len(one) != 32 {
 		t.Error(err, one, two)
 	}
@@ -474,12 +474,12 @@ func TestScriptsOfTargets(t *testing.T) {
 			t.Setenv("SECRET", "of the manager")
 			var log strings.Builder
 			w := &machineWorkers{
-				domain:  "d",
-				log:     slog.New(slog.NewTextHandler(&log, nil)),
-				scripts: func(manager.Machine) string { return dir },
+				domain:    "d",
+				log:       slog.New(slog.NewTextHandler(&log, nil)),
+				scriptsOf: func(manager.Machine) string { return dir },
 			}
 
-			err := w.configure(t.Context(), vm("/a", 1),
+			err := w.runConfigureScript(t.Context(), vm("/a", 1),
 				target.Spec{UserData: "user data"}, target.Machine{Address: "10.0.0.1"})
 			if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("%v, want %q", err, c.want)
@@ -543,20 +543,20 @@ func TestConsoleOfASilentMachine(t *testing.T) {
 		m.Properties["fake.image"] = "${secret:image}"
 		b.create(ctx, m)
 		time.Sleep(SilentAfter - time.Second)
-		if seen := b.seen.of(b.key(m)); seen.Activity.String() != AwaitingAgent ||
+		if seen := b.sightings.get(b.keyOf(m)); seen.Activity.String() != AwaitingAgent ||
 			seen.Address == "" || reads.Load() != 0 {
 			t.Errorf("before two minutes: %+v, %d reads", seen, reads.Load())
 		}
 
 		settle()
 		want := "2|3|4|5|FAILED apt|key " + target.Masked
-		if got := strings.Join(b.seen.of(b.key(m)).Console, "|"); got != want || reads.Load() > 6 {
+		if got := strings.Join(b.sightings.get(b.keyOf(m)).Console, "|"); got != want || reads.Load() > 6 {
 			t.Errorf("the console is %q after %d reads", got, reads.Load())
 		}
 
 		b.missed.Store(false)
 		settle()
-		if seen := b.seen.of(b.key(m)); seen.Console != nil {
+		if seen := b.sightings.get(b.keyOf(m)); seen.Console != nil {
 			t.Errorf("its agent answers: %+v", seen)
 		}
 	})
@@ -572,8 +572,8 @@ func TestAddressAfterARestart(t *testing.T) {
 		next.query(ctx, m)
 		settle()
 
-		was := b.seen.of(b.key(m))
-		is := next.seen.of(b.key(m))
+		was := b.sightings.get(b.keyOf(m))
+		is := next.sightings.get(b.keyOf(m))
 		if is.Address == "" || is.Address != was.Address {
 			t.Errorf("it was %+v, and is %+v", was, is)
 		}

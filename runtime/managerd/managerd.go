@@ -109,28 +109,28 @@ type Config struct {
 
 // UserData returns the user data for a machine that fetches its data itself.
 func (m *Manager) UserData(ctx context.Context, key target.Key) (string, error) {
-	return m.machines.settings(ctx, key)
+	return m.machines.fullUserData(ctx, key)
 }
 
 // Manager is a running manager. Its methods may be called from any goroutine.
 type Manager struct {
-	cfg           Config
-	log           *slog.Logger
-	templates     *template.Store
-	store         *journal
-	loop          *eventloop.Loop
-	bus           bus.Bus
-	other         *bus.Switch       // the same as bus if Config.Switchable is set; otherwise nil
-	subscriptions bus.Subscriptions // used by the event loop only
-	machines      *machineWorkers
-	executed      *executed
-	writing       sync.Mutex // held while a command writes a file, because two may append at once
-	feed          *feed.Feed
-	known         []manager.TemplateID // templates in the restored state
-	backlog       backlog
-	held          heldMessages
-	usage         usageQueries
-	wants         chan *message.Envelope // requests for secrets
+	cfg               Config
+	log               *slog.Logger
+	templates         *template.Store
+	store             *journal
+	loop              *eventloop.Loop
+	bus               bus.Bus
+	switchableBus     *bus.Switch       // the same as bus if Config.Switchable is set; otherwise nil
+	subscriptions     bus.Subscriptions // used by the event loop only
+	machines          *machineWorkers
+	executed          *executedLog
+	fileMu            sync.Mutex // held while a command writes a file, because two may append at once
+	feed              *feed.Feed
+	restoredTemplates []manager.TemplateID // templates in the restored state
+	backlog           backlog
+	held              heldMessages
+	usage             usageQueries
+	secretRequests    chan *message.Envelope // requests for secrets
 
 	stop     context.CancelFunc // cancels the goroutines that work waits for
 	work     sync.WaitGroup
@@ -138,21 +138,21 @@ type Manager struct {
 	endCause error         // why the loop stopped; only valid once ended is closed
 	closed   atomic.Bool
 
-	committing sync.Mutex // held while the history, the views and the feed do not agree
+	commitMu sync.Mutex // held while the history, the views and the feed do not agree
 
-	mu      sync.Mutex
-	ids     message.IDs // generates the ids of operations
-	answers map[string]chan []error
-	acks    map[*message.Envelope]func()
-	move    *brokerSwitch // the broker switch in progress; nil when there is none
-	views   map[string]App
-	changed chan struct{} // closed when views change, then replaced
+	mu           sync.Mutex
+	ids          message.IDs // generates the ids of operations
+	answers      map[string]chan []error
+	acks         map[*message.Envelope]func()
+	activeSwitch *brokerSwitch // the broker switch in progress; nil when there is none
+	views        map[string]App
+	viewsChanged chan struct{} // closed when views change, then replaced
 
-	written  map[string]uint64 // versions of the readable copies, by folder; used by the event loop only
-	retarget bool              // the readable copies of targets are out of date; used by the event loop only
-	measured time.Time         // when the views last got the values of probes; used by the event loop only
-	exports  chan copies
+	exportedVersions  map[string]uint64 // versions of the readable copies, by folder; used by the event loop only
+	targetsChanged    bool              // the readable copies of targets are out of date; used by the event loop only
+	probesRefreshedAt time.Time         // when the views last got the values of probes; used by the event loop only
+	exports           chan exportBatch
 
-	reporting sync.Mutex
-	reports   report.Folder // guarded by reporting
+	reportMu sync.Mutex
+	reports  report.Folder // guarded by reporting
 }

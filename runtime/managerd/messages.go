@@ -18,7 +18,7 @@ import (
 func (m *Manager) sendMessage(ctx context.Context, e manager.Outside) (err error) {
 	var optional bool
 	if command.Kind(e.Kind) == command.Email {
-		optional, err = m.email(ctx, e.App, mail.Message{ID: e.ID, To: e.To, Text: e.Text})
+		optional, err = m.sendEmail(ctx, e.App, mail.Message{ID: e.ID, To: e.To, Text: e.Text})
 	} else {
 		key := strings.Join(append([]string{"webhook.url"}, e.To...), ".")
 		optional, err = m.postWebhook(ctx, key, webhook.Message{ID: e.ID, App: e.App, Text: e.Text})
@@ -37,20 +37,20 @@ func (m *Manager) sendMessage(ctx context.Context, e manager.Outside) (err error
 
 // sendEmail sends a message to its recipients and to the default recipients. optional is true if commands continue
 // after an error.
-func (m *Manager) email(ctx context.Context, app string, msg mail.Message) (optional bool, err error) {
+func (m *Manager) sendEmail(ctx context.Context, app string, msg mail.Message) (optional bool, err error) {
 	if m.cfg.Mail == nil {
 		return false, i18n.Errorf("this manager cannot send e-mail")
 	}
 
-	by, err := m.cfg.Mail(app)
+	sender, err := m.cfg.Mail(app)
 	if err == nil {
 		msg.At = m.cfg.Now()
-		msg.From = by.From
-		msg.To = slices.Concat(msg.To, by.To)
-		err = by.Send(ctx, msg)
+		msg.From = sender.From
+		msg.To = slices.Concat(msg.To, sender.To)
+		err = sender.Send(ctx, msg)
 	}
 
-	return by.Optional, err
+	return sender.Optional, err
 }
 
 // postWebhook posts a message to the webhook that a key of the preferences configures. optional is true if commands

@@ -25,7 +25,7 @@ import (
 )
 
 // withDefaults returns the configuration with defaults for its unset fields.
-func (c Config) filled() Config {
+func (c Config) withDefaults() Config {
 	if c.Domain == "" {
 		c.Domain = "default"
 	}
@@ -52,7 +52,7 @@ func (c Config) filled() Config {
 func (c Config) stateMachineConfig() manager.Config {
 	return manager.Config{
 		Domain:     c.Domain,
-		Epoch:      epoch(),
+		Epoch:      randomUUID(),
 		CheckEvery: c.CheckEvery,
 		Tolerated:  c.Tolerated,
 		Boot:       c.Boot,
@@ -64,7 +64,7 @@ func (c Config) stateMachineConfig() manager.Config {
 
 // randomUUID returns a random version 4 UUID. It is used as the epoch that identifies this process in every message,
 // and as a correlation id.
-func epoch() string {
+func randomUUID() string {
 	var b [16]byte
 	_, _ = rand.Read(b[:]) // never fails
 	b[6], b[8] = b[6]&0x0f|0x40, b[8]&0x3f|0x80
@@ -76,7 +76,7 @@ func epoch() string {
 // LC-112). The broker need not be available. Open fails if the configuration is wrong, the folder is unusable, or
 // another manager uses the folder (MG-3).
 func Open(ctx context.Context, c Config) (*Manager, error) {
-	c = c.filled()
+	c = c.withDefaults()
 	if c.Bus == nil {
 		return nil, i18n.Errorf("open a manager: Config.Bus is missing")
 	}
@@ -90,7 +90,7 @@ func Open(ctx context.Context, c Config) (*Manager, error) {
 		return nil, i18n.Errorf("open a manager: %w", err)
 	}
 
-	m, err := start(ctx, c, j, restored)
+	m, err := startManager(ctx, c, j, restored)
 	if err != nil {
 		return nil, i18n.Errorf("open a manager: %w", errors.Join(err, j.Close()))
 	}
@@ -99,30 +99,30 @@ func Open(ctx context.Context, c Config) (*Manager, error) {
 }
 
 // startManager creates the components of a manager, connects them and starts them.
-func start(ctx context.Context, c Config, j *journal, restored fsm.Event) (*Manager, error) {
+func startManager(ctx context.Context, c Config, j *journal, restored fsm.Event) (*Manager, error) {
 	m := &Manager{
-		cfg:     c,
-		log:     c.Log,
-		store:   j,
-		feed:    feed.New(revisions(c.Now()), feed.Ring),
-		ids:     message.NewIDs("operations of "+epoch(), 0),
-		ended:   make(chan struct{}),
-		changed: make(chan struct{}),
-		answers: map[string]chan []error{},
-		acks:    map[*message.Envelope]func(){},
-		views:   map[string]App{},
-		written: map[string]uint64{},
-		exports: make(chan copies, 1),
-		wants:   make(chan *message.Envelope, maxWants),
-		backlog: backlog{opened: c.Now().Truncate(time.Millisecond)},
+		cfg:              c,
+		log:              c.Log,
+		store:            j,
+		feed:             feed.New(initialRevision(c.Now()), feed.Ring),
+		ids:              message.NewIDs("operations of "+randomUUID(), 0),
+		ended:            make(chan struct{}),
+		viewsChanged:     make(chan struct{}),
+		answers:          map[string]chan []error{},
+		acks:             map[*message.Envelope]func(){},
+		views:            map[string]App{},
+		exportedVersions: map[string]uint64{},
+		exports:          make(chan exportBatch, 1),
+		secretRequests:   make(chan *message.Envelope, maxSecretRequests),
+		backlog:          backlog{opened: c.Now().Truncate(time.Millisecond)},
 	}
 
-	seed, err := readSeed(c.Dir)
+	seed, err := readOrCreateSeed(c.Dir)
 	if err != nil {
 		return nil, err
 	}
 
-	m.executed, err = readExecuted(c.Dir)
+	m.executed, err = readExecutedLog(c.Dir)
 	if err != nil {
 		return nil, err
 	}
@@ -132,25 +132,28 @@ func start(ctx context.Context, c Config, j *journal, restored fsm.Event) (*Mana
 		return nil, err
 	}
 
-	if _, err := j.Sweep(m.needed()); err != nil {
+	if _, err := j.Sweep(m.neededBlobs()); err != nil {
 		c.Log.Warn("sweep", "error", err)
 	}
 
-	m.loop = eventloop.New(queryable{j.state}, effectHandler{m}, eventloop.Options{Start: j.state.Start, Now: c.Now})
+	m.loop = eventloop.New(queryableMachine{j.state}, effectHandler{m}, eventloop.Options{
+		Start: j.state.Start,
+		Now:   c.Now,
+	})
 	if restored != nil {
 		m.loop.Post(restored) // before any event of the bus
 	}
 
-	if err = m.dial(); err != nil {
+	if err = m.openBus(); err != nil {
 		return nil, i18n.Errorf("reach the broker: %w", err)
 	}
 
 	m.machines = m.newMachineWorkers(seed)
-	m.exported()
-	m.run()
+	m.findExistingCopies()
+	m.startGoroutines()
 
-	if err := m.reconcile(ctx); err != nil {
-		m.halt()
+	if err := m.reconcileTemplates(ctx); err != nil {
+		m.stopGoroutines()
 		return nil, errors.Join(err, m.bus.Close(ctx))
 	}
 
@@ -160,30 +163,30 @@ func start(ctx context.Context, c Config, j *journal, restored fsm.Event) (*Mana
 func (m *Manager) newMachineWorkers(seed []byte) *machineWorkers {
 	c := m.cfg
 	return &machineWorkers{
-		domain:     c.Domain,
-		targets:    c.Targets,
-		broker:     brokerAccess{c.Broker, c.Accounts},
-		route:      c.Route,
-		agent:      c.Agent,
-		invite:     c.Invite,
-		seed:       seed,
-		secret:     c.Secret,
-		permit:     c.Permit,
-		origin:     c.Origin,
-		scripts:    m.scriptsOf,
-		options:    target.Options{Limits: c.Limits},
-		log:        c.Log,
-		post:       m.loop.Post,
-		queue:      m.bus.DeleteAgent,
-		failing:    m.failing,
-		silent:     m.silent,
-		making:     make(chan struct{}, c.Workers),
-		ending:     make(chan struct{}, c.Workers),
-		jobs:       map[target.Key]*job{},
-		clearHost:  m.clearHost,
-		console:    c.Console,
-		properties: m.propertiesOf,
-		restarts:   c.Restarts,
+		domain:          c.Domain,
+		targets:         c.Targets,
+		broker:          brokerAccess{c.Broker, c.Accounts},
+		route:           c.Route,
+		agentSettings:   c.Agent,
+		invite:          c.Invite,
+		seed:            seed,
+		secret:          c.Secret,
+		permit:          c.Permit,
+		origin:          c.Origin,
+		scriptsOf:       m.scriptsOf,
+		options:         target.Options{Limits: c.Limits},
+		log:             c.Log,
+		post:            m.loop.Post,
+		deleteQueue:     m.bus.DeleteAgent,
+		isBrokerFailing: m.isBrokerFailing,
+		isAgentSilent:   m.isAgentSilent,
+		createSlots:     make(chan struct{}, c.Workers),
+		terminateSlots:  make(chan struct{}, c.Workers),
+		jobs:            map[target.Key]*machineJob{},
+		clearHost:       m.clearHost,
+		console:         c.Console,
+		propertiesOf:    m.propertiesOf,
+		restarts:        c.Restarts,
 	}
 }
 
@@ -208,20 +211,20 @@ func (m *Manager) propertiesOf(key target.Key) map[string]string {
 }
 
 // isAgentSilent reports whether the agent of a machine has missed heartbeats, or has not sent its first one.
-func (m *Manager) silent(of manager.Machine) bool {
-	app, _ := m.App(of.App)
-	st, _ := app.Status(of.Path)
-	return st.Gen == of.Gen && (st.State == lifecycle.Problem || st.State == lifecycle.Deploying || st.Unknown)
+func (m *Manager) isAgentSilent(machine manager.Machine) bool {
+	app, _ := m.App(machine.App)
+	st, _ := app.Status(machine.Path)
+	return st.Gen == machine.Gen && (st.State == lifecycle.Problem || st.State == lifecycle.Deploying || st.Unknown)
 }
 
 // initialRevision returns a revision that is higher than all revisions of previous processes, so that a subscriber with
 // an old revision notices that it has missed events (MG-73).
-func revisions(now time.Time) uint64 { return uint64(now.UnixMicro()) }
+func initialRevision(now time.Time) uint64 { return uint64(now.UnixMicro()) }
 
 // startGoroutines starts the event loop and the background goroutines. They stop on Close, or when the event loop
 // fails.
-func (m *Manager) run() {
-	m.showStored()
+func (m *Manager) startGoroutines() {
+	m.initViews()
 	ctx, stop := context.WithCancel(context.Background()) // for the lifetime of the manager
 	m.stop = stop
 	m.startReports(ctx)
@@ -236,13 +239,13 @@ func (m *Manager) run() {
 		}
 	})
 
-	m.work.Go(func() { m.export(ctx) })
+	m.work.Go(func() { m.runExporter(ctx) })
 	m.work.Go(func() { m.serveSecrets(ctx) })
 }
 
 // reconcileTemplates repairs the effects of a crash: it registers stored templates that the state machine does not
 // know, and unregisters templates whose files are missing.
-func (m *Manager) reconcile(ctx context.Context) error {
+func (m *Manager) reconcileTemplates(ctx context.Context) error {
 	known := m.registeredTemplates()
 	for _, t := range m.templates.All() {
 		id := manager.TemplateID(t.ID)
@@ -250,7 +253,7 @@ func (m *Manager) reconcile(ctx context.Context) error {
 		case t.Damaged != nil:
 			m.log.Error("a template is damaged", "template", t.ID.String(), "error", t.Damaged)
 		case !slices.Contains(known, id):
-			if err := m.keep(ctx, t, ""); err != nil {
+			if err := m.registerTemplate(ctx, t, ""); err != nil {
 				m.log.Error("a template cannot be used", "template", t.ID.String(), "error", err)
 			}
 		}
@@ -270,12 +273,12 @@ func (m *Manager) reconcile(ctx context.Context) error {
 }
 
 // registeredTemplates returns the templates that the state machine knew when it was restored.
-func (m *Manager) registeredTemplates() []manager.TemplateID { return m.known }
+func (m *Manager) registeredTemplates() []manager.TemplateID { return m.restoredTemplates }
 
 // neededBlobs returns the digests of the files that applications or templates still use, and also sets
 // m.restoredTemplates. It reads the state machine, so it must be called before the event loop starts.
-func (m *Manager) needed() map[string]bool {
-	m.known = m.store.state.Templates()
+func (m *Manager) neededBlobs() map[string]bool {
+	m.restoredTemplates = m.store.state.Templates()
 	needed := m.store.state.Wanted()
 	for _, t := range m.templates.All() {
 		for _, r := range t.Recipes {
@@ -313,10 +316,10 @@ func (m *Manager) Close(ctx context.Context) error {
 		return nil
 	}
 
-	m.halt()
+	m.stopGoroutines()
 	var err error
-	if m.away() {
-		err = m.closeAway(ctx)
+	if m.isBrokerUnavailable() {
+		err = m.closeDisconnectedBus(ctx)
 	} else {
 		err = m.bus.Close(ctx)
 	}
@@ -330,8 +333,8 @@ func (m *Manager) Ended() <-chan struct{} { return m.ended }
 
 // closeDisconnectedBus closes a bus that is not connected to its broker. Unsent messages are not an error, because the
 // next process sends them again.
-func (m *Manager) closeAway(ctx context.Context) error {
-	short, cancel := context.WithTimeout(ctx, awayLimit)
+func (m *Manager) closeDisconnectedBus(ctx context.Context) error {
+	short, cancel := context.WithTimeout(ctx, unavailableBrokerTimeout)
 	defer cancel()
 	if err := m.bus.Close(short); ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
 		return err
@@ -341,20 +344,22 @@ func (m *Manager) closeAway(ctx context.Context) error {
 }
 
 // unavailableBrokerTimeout limits how long the manager waits for an unavailable broker when it closes or cleans up.
-const awayLimit = time.Second
+const unavailableBrokerTimeout = time.Second
 
 // isBrokerUnavailable reports whether the bus is not ready.
-func (m *Manager) away() bool { return m.bus.State().Status != bus.Ready }
+func (m *Manager) isBrokerUnavailable() bool { return m.bus.State().Status != bus.Ready }
 
 // isBrokerFailing is like isBrokerUnavailable, but is false during the first connection attempt.
-func (m *Manager) failing() bool { return m.away() && m.bus.State().Reason != "" }
+func (m *Manager) isBrokerFailing() bool {
+	return m.isBrokerUnavailable() && m.bus.State().Reason != ""
+}
 
 // stopGoroutines stops all goroutines, writes the last readable copies and reports, and closes the feed.
-func (m *Manager) halt() {
+func (m *Manager) stopGoroutines() {
 	m.stop()
 	m.work.Wait() // event loop, readable copies, file transfers
 	m.machines.wait()
-	m.exportLast()
+	m.exportRemaining()
 
 	if m.reports.Output != "" {
 		m.WriteReports()

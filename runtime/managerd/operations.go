@@ -30,7 +30,7 @@ func (m *Manager) Do(ctx context.Context, app string, op manager.Op) (id string,
 	case errs := <-answer:
 		return id, errors.Join(errs...)
 	case <-m.ended:
-		err = m.over()
+		err = m.stoppedError()
 	case <-ctx.Done():
 		err = i18n.Errorf("ask the manager: %w", ctx.Err())
 	}
@@ -48,14 +48,19 @@ func (m *Manager) Feed() *feed.Feed { return m.feed }
 // Load loads a folder or a zip archive as a template (MG-11, MG-14). If the template has severe findings, Load returns
 // *template.Refused and stores nothing. If replace is set, it replaces the template with the same name and version.
 // Existing applications keep their recipes until they are given new ones.
-func (m *Manager) Load(ctx context.Context, source string, again bool) (*template.Template, error) {
-	return m.LoadApart(ctx, source, again, "")
+func (m *Manager) Load(ctx context.Context, source string, replace bool) (*template.Template, error) {
+	return m.LoadApart(ctx, source, replace, "")
 }
 
 // LoadApart is like Load, but appends targetSuffix to the ids of the template's targets, so that they do not collide
 // with other targets.
-func (m *Manager) LoadApart(ctx context.Context, source string, again bool, apart string) (*template.Template, error) {
-	how := template.Loading{Replace: again, Keep: func(t *template.Template) error { return m.keep(ctx, t, apart) }}
+func (m *Manager) LoadApart(
+	ctx context.Context, source string, replace bool, targetSuffix string,
+) (*template.Template, error) {
+	how := template.Loading{
+		Replace: replace,
+		Keep:    func(t *template.Template) error { return m.registerTemplate(ctx, t, targetSuffix) },
+	}
 	if info, err := os.Stat(source); err == nil && info.Mode().IsRegular() &&
 		strings.HasSuffix(strings.ToLower(source), ".zip") {
 		return m.templates.LoadArchive(ctx, source, how)
@@ -66,7 +71,7 @@ func (m *Manager) LoadApart(ctx context.Context, source string, again bool, apar
 // registerTemplate stores the recipe files of a template, and then registers the template and its targets with the
 // state machine. After a crash, the state machine may know a template whose files are missing; reconcileTemplates
 // removes it.
-func (m *Manager) keep(ctx context.Context, t *template.Template, apart string) error {
+func (m *Manager) registerTemplate(ctx context.Context, t *template.Template, targetSuffix string) error {
 	files := os.DirFS(t.Dir)
 	for _, r := range t.Recipes {
 		for i, f := range r.Files {
@@ -85,7 +90,7 @@ func (m *Manager) keep(ctx context.Context, t *template.Template, apart string) 
 		}
 	}
 
-	_, err := m.Do(ctx, "", loading(t, apart))
+	_, err := m.Do(ctx, "", loadTemplateOp(t, targetSuffix))
 	return err
 }
 
@@ -102,11 +107,11 @@ func (m *Manager) putBlob(content io.ReadCloser, digest string) error {
 }
 
 // loadTemplateOp returns the operation that registers a template and its targets.
-func loading(t *template.Template, apart string) manager.LoadTemplate {
+func loadTemplateOp(t *template.Template, targetSuffix string) manager.LoadTemplate {
 	op := manager.LoadTemplate{ID: manager.TemplateID(t.ID), Prefix: t.App.Descriptor.ExportsPrefix, Again: true}
 	for _, found := range t.Targets {
 		b := manager.Brought{
-			Target: manager.Target{ID: found.ID + apart, Text: found.Text, Properties: found.Properties()},
+			Target: manager.Target{ID: found.ID + targetSuffix, Text: found.Text, Properties: found.Properties()},
 		}
 		if found.Default {
 			b.Component = found.Component
@@ -158,7 +163,7 @@ func (m *Manager) Shutdown(ctx context.Context, app string) error {
 
 // Abandon cancels the machine creations that Shutdown would wait for. The caller must remove the machines that already
 // exist, which the target finds by their label.
-func (m *Manager) Abandon(app string) { m.machines.giveUp(app) }
+func (m *Manager) Abandon(app string) { m.machines.cancelCreations(app) }
 
 // Delete removes an application that has no deployed instances (MG-24).
 func (m *Manager) Delete(ctx context.Context, app string) error {

@@ -19,7 +19,7 @@ import (
 
 // startInstruction executes a command's instruction that sends a message or writes a file. It works in the background,
 // and posts the result to the event loop.
-func (m *Manager) outside(ctx context.Context, e manager.Outside) {
+func (m *Manager) startInstruction(ctx context.Context, e manager.Outside) {
 	m.work.Go(func() {
 		err := m.executeOnce(ctx, e)
 		if ctx.Err() != nil { // the next process executes it again
@@ -32,7 +32,7 @@ func (m *Manager) outside(ctx context.Context, e manager.Outside) {
 // executeOnce executes an instruction, unless a previous process has already executed it.
 func (m *Manager) executeOnce(ctx context.Context, e manager.Outside) error {
 	if e.Kind == manager.CheckFile {
-		_, _, err := m.locate(e.App, e.File)
+		_, _, err := m.locateFile(e.App, e.File)
 		return err
 	}
 
@@ -45,7 +45,7 @@ func (m *Manager) executeOnce(ctx context.Context, e manager.Outside) error {
 	case command.Email, command.Webhook:
 		err = m.sendMessage(ctx, e)
 	case manager.TestAlarm:
-		err = m.testAlarm(ctx, e)
+		err = m.sendTestAlarm(ctx, e)
 	case command.Write, command.Append:
 		err = m.writeFile(e, kind == command.Append)
 	default:
@@ -53,14 +53,14 @@ func (m *Manager) executeOnce(ctx context.Context, e manager.Outside) error {
 	}
 
 	if err == nil {
-		m.noteExecuted(e.App, e.ID)
+		m.markExecuted(e.App, e.ID)
 	}
 
 	return err
 }
 
 // markExecuted records that an instruction was executed, so that it is not repeated after a crash.
-func (m *Manager) noteExecuted(app, id string) {
+func (m *Manager) markExecuted(app, id string) {
 	// The error is only logged, because the work is done and would only be repeated after a crash.
 	if err := m.executed.add(id); err != nil {
 		m.log.Warn("note that an instruction was executed", "app", app, "error", err)
@@ -68,8 +68,8 @@ func (m *Manager) noteExecuted(app, id string) {
 }
 
 // writeFile replaces the content of a file or, if appendLine is set, adds a line to it. It creates missing folders.
-func (m *Manager) writeFile(e manager.Outside, more bool) error {
-	open, name, err := m.locate(e.App, e.File)
+func (m *Manager) writeFile(e manager.Outside, appendLine bool) error {
+	open, name, err := m.locateFile(e.App, e.File)
 	if err != nil {
 		return err
 	}
@@ -80,10 +80,10 @@ func (m *Manager) writeFile(e manager.Outside, more bool) error {
 	}
 	defer folder.Close()
 
-	m.writing.Lock()
-	defer m.writing.Unlock()
+	m.fileMu.Lock()
+	defer m.fileMu.Unlock()
 
-	if err := writeIn(folder, name, e.Text, more); err != nil {
+	if err := writeInRoot(folder, name, e.Text, appendLine); err != nil {
 		return i18n.Errorf("write %s: %w", e.File, err)
 	}
 
@@ -93,7 +93,7 @@ func (m *Manager) writeFile(e manager.Outside, more bool) error {
 // locateFile checks that a command may write a file, which must be in the temporary folder or in the application's
 // output folder. It returns a function that opens that folder, and the file's name in it. The folder is an os.Root, so
 // no symbolic link can lead out of it.
-func (m *Manager) locate(app, file string) (open func() (*os.Root, error), name string, err error) {
+func (m *Manager) locateFile(app, file string) (open func() (*os.Root, error), name string, err error) {
 	application := ""
 	if m.cfg.Folder != nil {
 		application = m.cfg.Folder(app)
@@ -147,7 +147,7 @@ func openOutput(application string) (*os.Root, error) {
 }
 
 // writeInRoot writes text to a regular file in folder. If appendLine is set, it appends the text as a new line.
-func writeIn(folder *os.Root, name, text string, more bool) error {
+func writeInRoot(folder *os.Root, name, text string, appendLine bool) error {
 	if err := folder.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err
 	}
@@ -159,7 +159,7 @@ func writeIn(folder *os.Root, name, text string, more bool) error {
 		return err
 	case !info.Mode().IsRegular(): // a pipe would block
 		return i18n.Errorf("it is not a regular file")
-	case more:
+	case appendLine:
 		flags = os.O_WRONLY | os.O_APPEND
 		if info.Size() > 0 {
 			text = "\n" + text
@@ -177,7 +177,7 @@ func writeIn(folder *os.Root, name, text string, more bool) error {
 
 // executedLog is a file with the effect IDs of the most recently executed instructions. It prevents repetitions,
 // because after a crash the state machine requests again the instructions whose result it had not stored.
-type executed struct {
+type executedLog struct {
 	file string
 	mu   sync.Mutex
 	ids  []string
@@ -187,8 +187,8 @@ type executed struct {
 // waits for the result of its instruction.
 const maxExecuted = 1000
 
-func readExecuted(dir string) (*executed, error) {
-	x := &executed{file: filepath.Join(dir, "executed")}
+func readExecutedLog(dir string) (*executedLog, error) {
+	x := &executedLog{file: filepath.Join(dir, "executed")}
 	text, err := os.ReadFile(x.file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -198,13 +198,13 @@ func readExecuted(dir string) (*executed, error) {
 	return x, nil
 }
 
-func (x *executed) has(id string) bool {
+func (x *executedLog) has(id string) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	return slices.Contains(x.ids, id)
 }
 
-func (x *executed) add(id string) error {
+func (x *executedLog) add(id string) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.ids = append(x.ids, id)

@@ -240,7 +240,7 @@ func (o *outside) boot(s target.Spec) (*machineOf, error) {
 		App:         d.App,
 		Scope:       d.Scope,
 		Address:     "127.0.0.1",
-		Epoch:       epoch(),
+		Epoch:       randomUUID(),
 		BootID:      "b",
 		Heartbeat:   beatEvery,
 		AnswerEvery: -1,

@@ -14,7 +14,7 @@ func (m *Manager) ExcuseSilence(ctx context.Context) {
 	defer tick.Stop()
 
 	for {
-		m.loop.Post(query((*manager.Manager).ExcuseSilence))
+		m.loop.Post(queryEvent((*manager.Manager).ExcuseSilence))
 		select {
 		case <-ctx.Done():
 			return

@@ -33,11 +33,11 @@ func (m *Manager) startReports(ctx context.Context) {
 		m.reports.Adopt(app.Name)
 	}
 
-	m.work.Go(func() { m.report(ctx) })
+	m.work.Go(func() { m.writeReportsPeriodically(ctx) })
 }
 
 // writeReportsPeriodically keeps the reports up to date until ctx is cancelled.
-func (m *Manager) report(ctx context.Context) {
+func (m *Manager) writeReportsPeriodically(ctx context.Context) {
 	every := m.cfg.Reports.Every
 	if every <= 0 {
 		every = time.Second
@@ -54,8 +54,8 @@ func (m *Manager) report(ctx context.Context) {
 // WriteReports writes the documents that changed since the last call, without waiting for the next check. Damaged
 // applications keep their documents.
 func (m *Manager) WriteReports() {
-	m.reporting.Lock()
-	defer m.reporting.Unlock()
+	m.reportMu.Lock()
+	defer m.reportMu.Unlock()
 
 	if m.reports.Templates == "" {
 		return

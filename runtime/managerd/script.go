@@ -17,19 +17,19 @@ import (
 )
 
 const (
-	scriptWord  = "dm.configure.script." // part of the script's file name, in any letter case
-	scriptLimit = 10 * time.Minute
-	scriptGrace = 2 * time.Second // from SIGTERM to SIGKILL
-	keptOutput  = 4 << 10         // the number of bytes that are kept from the end of the output
+	scriptNameMarker = "dm.configure.script." // part of the script's file name, in any letter case
+	scriptTimeout    = 10 * time.Minute
+	scriptGrace      = 2 * time.Second // from SIGTERM to SIGKILL
+	maxScriptOutput  = 4 << 10         // the number of bytes that are kept from the end of the output
 )
 
 // runConfigureScript runs the target's configuration script for a new machine (LC-81 step 8). If there are several
 // scripts, it runs the first one by name. The script runs in its own folder, and is cancelled if the machine is
 // undeployed.
-func (w *machineWorkers) configure(
+func (w *machineWorkers) runConfigureScript(
 	ctx context.Context, m manager.Machine, spec target.Spec, made target.Machine,
 ) error {
-	dir := w.scripts(m)
+	dir := w.scriptsOf(m)
 	if dir == "" {
 		return nil
 	}
@@ -41,11 +41,11 @@ func (w *machineWorkers) configure(
 
 	for _, e := range entries {
 		if !e.Type().IsRegular() || textfile.IsStray(e.Name()) ||
-			!strings.Contains(strings.ToLower(e.Name()), scriptWord) {
+			!strings.Contains(strings.ToLower(e.Name()), scriptNameMarker) {
 			continue
 		}
 
-		ctx, cancel := context.WithTimeout(ctx, scriptLimit)
+		ctx, cancel := context.WithTimeout(ctx, scriptTimeout)
 		defer cancel()
 
 		out, err := runScript(ctx, filepath.Join(dir, e.Name()), []string{
@@ -59,7 +59,7 @@ func (w *machineWorkers) configure(
 			m.Path, "script", e.Name(), "output", out, "error", err)
 
 		if err != nil {
-			return i18n.Errorf("run %s of the target %s: %w%s", e.Name(), m.Target, err, lastLine(out))
+			return i18n.Errorf("run %s of the target %s: %w%s", e.Name(), m.Target, err, lastLineSuffix(out))
 		}
 
 		return nil
@@ -82,19 +82,19 @@ func runScript(ctx context.Context, path string, env []string) (string, error) {
 		}
 	}
 
-	var out tail
+	var out tailWriter
 	cmd := exec.CommandContext(ctx, path)
 	cmd.Dir = filepath.Dir(path)
 	cmd.Env = env
 	cmd.Stdout = &out
 	cmd.Stderr = &out
-	ownGroup(cmd)
+	setProcessGroup(cmd)
 	cmd.WaitDelay = scriptGrace
 
 	err = cmd.Run()
 	switch {
 	case ctx.Err() != nil:
-		killGroup(cmd) // processes that ignored SIGTERM
+		killProcessGroup(cmd) // processes that ignored SIGTERM
 		err = i18n.Errorf("it was stopped: %w", context.Cause(ctx))
 	case errors.Is(err, exec.ErrWaitDelay): // a child process still holds the output open
 		err = nil
@@ -105,20 +105,20 @@ func runScript(ctx context.Context, path string, env []string) (string, error) {
 
 // tailWriter keeps the last bytes that are written to it. It needs no lock, because exec.Cmd uses one goroutine for
 // both streams when they are the same writer.
-type tail struct{ kept bytes.Buffer }
+type tailWriter struct{ kept bytes.Buffer }
 
-func (t *tail) Write(p []byte) (int, error) {
+func (t *tailWriter) Write(p []byte) (int, error) {
 	t.kept.Write(p) // never fails
-	if over := t.kept.Len() - keptOutput; over > 0 {
+	if over := t.kept.Len() - maxScriptOutput; over > 0 {
 		t.kept.Next(over)
 	}
 	return len(p), nil
 }
 
-func (t *tail) String() string { return strings.ToValidUTF8(t.kept.String(), "?") }
+func (t *tailWriter) String() string { return strings.ToValidUTF8(t.kept.String(), "?") }
 
 // lastLineSuffix returns ": " and the last line of the output, or "" if the output is blank.
-func lastLine(out string) string {
+func lastLineSuffix(out string) string {
 	lines := strings.Split(strings.TrimSpace(out), "\n")
 	if last := strings.TrimSpace(lines[len(lines)-1]); last != "" {
 		return ": " + last

@@ -9,13 +9,13 @@ import (
 
 // setProcessGroup makes a program start in its own process group, which gets SIGTERM when the command's context is
 // cancelled.
-func ownGroup(cmd *exec.Cmd) {
+func setProcessGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
 }
 
-// killGroup kills the remaining processes of the group, if any.
-func killGroup(cmd *exec.Cmd) {
+// killProcessGroup kills the remaining processes of the group, if any.
+func killProcessGroup(cmd *exec.Cmd) {
 	if cmd.Process != nil {
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
 	}

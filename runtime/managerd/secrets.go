@@ -10,7 +10,7 @@ import (
 )
 
 // maxSecretRequests limits the queued requests for secrets. Further requests are dropped, because agents ask again.
-const maxWants = 1024
+const maxSecretRequests = 1024
 
 // secretServer answers the requests of agents for secrets (MS-66). It works outside the state machine, which only knows
 // references to secrets. Only the goroutine of serveSecrets uses its fields.
@@ -30,7 +30,7 @@ type secretIndex struct {
 
 // serveSecrets answers requests for secrets until ctx is cancelled.
 func (m *Manager) serveSecrets(ctx context.Context) {
-	own := epoch()
+	own := randomUUID()
 	s := secretServer{
 		m:       m,
 		from:    message.From{Kind: message.FromManager, Epoch: own},
@@ -42,15 +42,15 @@ func (m *Manager) serveSecrets(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case request := <-m.wants:
-			s.answer(request)
+		case request := <-m.secretRequests:
+			s.answerRequest(request)
 		}
 	}
 }
 
 // answerRequest seals the requested secrets, and sends them to the queue of the agent that the request names. An agent
 // that pretends to be another agent therefore receives nothing.
-func (s *secretServer) answer(request *message.Envelope) {
+func (s *secretServer) answerRequest(request *message.Envelope) {
 	m := s.m
 	want := request.Body.(*message.SecretWant)
 
@@ -101,8 +101,8 @@ func (s *secretServer) valueFor(app App, machine string, id message.SecretID) (s
 		owner, _ = s.m.App(id.App)
 	}
 
-	uses := s.uses(owner)[id.Ref]
-	if !slices.ContainsFunc(uses, func(u model.SecretUse) bool { return needs(app, machine, owner, u) }) {
+	uses := s.secretUses(owner)[id.Ref]
+	if !slices.ContainsFunc(uses, func(u model.SecretUse) bool { return machineNeedsSecret(app, machine, owner, u) }) {
 		return "", i18n.Errorf("no instance on %s exports or imports it", machine)
 	}
 
@@ -115,7 +115,7 @@ func (s *secretServer) valueFor(app App, machine string, id message.SecretID) (s
 
 // secretUses returns the variables of an application that contain secrets, by reference. The result is cached until the
 // model changes.
-func (s *secretServer) uses(app App) map[string][]model.SecretUse {
+func (s *secretServer) secretUses(app App) map[string][]model.SecretUse {
 	if app.Graph == nil {
 		return nil
 	}
@@ -134,7 +134,7 @@ func (s *secretServer) uses(app App) map[string][]model.SecretUse {
 
 // machineNeedsSecret reports whether any recipe on a machine of app gets the variable that u describes. The variable
 // belongs to owner, which may be another application.
-func needs(app App, machine string, owner App, u model.SecretUse) bool {
+func machineNeedsSecret(app App, machine string, owner App, u model.SecretUse) bool {
 	g := app.Graph
 	bound := slices.Contains(app.Bindings[owner.ExportsPrefix], owner.Name)
 	var below func(path string, i *model.Instance) bool

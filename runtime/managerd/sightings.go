@@ -19,10 +19,10 @@ import (
 const SilentAfter = 2 * time.Minute
 
 const (
-	consolePause        = 30 * time.Second // before a console is read again; it doubles
-	longestConsolePause = 10 * time.Minute
-	consoleLines        = 6   // the number of lines that are kept
-	consoleColumns      = 200 // the number of characters that are kept of each line
+	consoleDelay    = 30 * time.Second // before a console is read again; it doubles
+	maxConsoleDelay = 10 * time.Minute
+	consoleLines    = 6   // the number of lines that are kept
+	consoleColumns  = 200 // the number of characters that are kept of each line
 )
 
 // AwaitingAgent is the activity of a machine that has been set up.
@@ -43,7 +43,7 @@ type Sighting struct {
 }
 
 // Sighting returns the last observation of a machine without calling its target, or the zero value if there is none.
-func (m *Manager) Sighting(key target.Key) Sighting { return m.machines.seen.of(key) }
+func (m *Manager) Sighting(key target.Key) Sighting { return m.machines.sightings.get(key) }
 
 // sightings holds the last observations of all machines. The zero value is ready to use.
 type sightings struct {
@@ -52,13 +52,13 @@ type sightings struct {
 	watched sync.Map // the keys of the machines for which watchConsole runs
 }
 
-func (s *sightings) of(key target.Key) Sighting {
+func (s *sightings) get(key target.Key) Sighting {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.all[key]
 }
 
-func (s *sightings) change(key target.Key, change func(*Sighting)) {
+func (s *sightings) update(key target.Key, change func(*Sighting)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -78,9 +78,9 @@ func (s *sightings) forget(key target.Key) {
 }
 
 // recordLocation records the id and the address of a machine, unless its phase is unknown.
-func (s *sightings) locate(key target.Key, seen target.Machine) {
+func (s *sightings) recordLocation(key target.Key, seen target.Machine) {
 	if seen.Phase != target.Unknown {
-		s.change(key, func(one *Sighting) {
+		s.update(key, func(one *Sighting) {
 			one.ID = seen.ID
 			one.Address = seen.Address
 		})
@@ -88,10 +88,10 @@ func (s *sightings) locate(key target.Key, seen target.Machine) {
 }
 
 // recordProgress records a step in the creation of a machine.
-func (s *sightings) advance(key target.Key, p target.Progress, now time.Time) {
-	s.locate(key, p.Machine)
+func (s *sightings) recordProgress(key target.Key, p target.Progress, now time.Time) {
+	s.recordLocation(key, p.Machine)
 
-	s.change(key, func(one *Sighting) {
+	s.update(key, func(one *Sighting) {
 		if activity := activityOf(p); activity != one.Activity {
 			one.Activity = activity
 			one.Since = now
@@ -122,30 +122,30 @@ func activityOf(p target.Progress) i18n.Text {
 
 // watchConsole reads the console of a machine in the background, first after SilentAfter and then repeatedly for as
 // long as its agent is silent.
-func (w *machineWorkers) watchConsole(life context.Context, m manager.Machine) {
-	key := w.key(m)
+func (w *machineWorkers) watchConsole(managerCtx context.Context, m manager.Machine) {
+	key := w.keyOf(m)
 
 	if w.console == nil {
 		return
 	}
 
-	if _, watched := w.seen.watched.LoadOrStore(key, true); watched {
+	if _, watched := w.sightings.watched.LoadOrStore(key, true); watched {
 		return
 	}
 
 	w.work.Go(func() {
-		defer w.seen.watched.Delete(key)
+		defer w.sightings.watched.Delete(key)
 
-		for pause, next := SilentAfter, consolePause; retry.Sleep(life, pause) == nil && w.silent(m); {
+		for pause, next := SilentAfter, consoleDelay; retry.Sleep(managerCtx, pause) == nil && w.isAgentSilent(m); {
 			pause = next
-			next = min(2*next, longestConsolePause)
-			if lines := w.readConsole(life, m); lines != nil {
-				w.seen.change(key, func(one *Sighting) { one.Console = lines })
+			next = min(2*next, maxConsoleDelay)
+			if lines := w.readConsole(managerCtx, m); lines != nil {
+				w.sightings.update(key, func(one *Sighting) { one.Console = lines })
 			}
 		}
 
-		if w.seen.of(key).Console != nil {
-			w.seen.change(key, func(one *Sighting) { one.Console = nil })
+		if w.sightings.get(key).Console != nil {
+			w.sightings.update(key, func(one *Sighting) { one.Console = nil })
 		}
 	})
 }
@@ -155,7 +155,7 @@ func (w *machineWorkers) readConsole(ctx context.Context, m manager.Machine) []s
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 
-	_, spec, h, err := w.spec(m)
+	_, spec, h, err := w.resolveSpec(m)
 	text := ""
 	if err == nil {
 		text, err = w.console(ctx, spec)
@@ -163,14 +163,14 @@ func (w *machineWorkers) readConsole(ctx context.Context, m manager.Machine) []s
 
 	if err != nil {
 		w.log.Warn("read the console of a machine", "app", m.App,
-			"instance", m.Path, "error", h.hide(i18n.FromError(err)))
+			"instance", m.Path, "error", h.maskText(i18n.FromError(err)))
 	}
 
-	return lastLines(h.mask(text))
+	return lastLines(h.maskString(text))
 }
 
 // escapeSequences matches the control sequences and the operating system commands of ECMA-48.
-var escapes = regexp.MustCompile(`\x1b(\[[0-?]*[ -/]*[@-~]|\][^\a\x1b\n]*(\a|\x1b\\)?)`)
+var escapeSequences = regexp.MustCompile(`\x1b(\[[0-?]*[ -/]*[@-~]|\][^\a\x1b\n]*(\a|\x1b\\)?)`)
 
 // lastLines returns the last lines of a console that are not blank, as plain text.
 func lastLines(console string) (lines []string) {
@@ -183,7 +183,7 @@ func lastLines(console string) (lines []string) {
 		return r
 	}
 
-	plain := escapes.ReplaceAllString(strings.ToValidUTF8(console, ""), "")
+	plain := escapeSequences.ReplaceAllString(strings.ToValidUTF8(console, ""), "")
 	for _, line := range slices.Backward(strings.FieldsFunc(plain, func(r rune) bool {
 		return r == '\n' || r == '\r'
 	})) {

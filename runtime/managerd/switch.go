@@ -51,33 +51,33 @@ func (w *machineWorkers) setBrokerAccess(to brokerAccess) {
 }
 
 // agentRef identifies a machine whose agent must switch to the new broker.
-type machine struct {
+type agentRef struct {
 	app, path string
 	key       target.Key
 }
 
 // brokerSwitch is the state of a broker switch in progress. It is guarded by the manager's mu.
 type brokerSwitch struct {
-	settings map[message.Target]map[string]string // the new settings of each agent, including secrets
-	ended    map[string]manager.Finished          // the agents' answers, by operation id
-	news     chan struct{}                        // signals a new result; has a buffer of one
+	settings    map[message.Target]map[string]string // the new settings of each agent, including secrets
+	results     map[string]manager.Finished          // the agents' answers, by operation id
+	resultAdded chan struct{}                        // signals a new result; has a buffer of one
 }
 
 // oldBrokerTimeout limits how long the old broker may take to deliver its remaining messages.
-const settleLimit = 10 * time.Second
+const oldBrokerTimeout = 10 * time.Second
 
 // openBus connects to the broker. The connection is replaceable if Config.Switchable is set (MS-40).
-func (m *Manager) dial() (err error) {
+func (m *Manager) openBus() (err error) {
 	id := bus.Identity{Domain: m.cfg.Domain}
 
 	if !m.cfg.Switchable {
-		m.bus, err = m.cfg.Bus(id, listener{m})
+		m.bus, err = m.cfg.Bus(id, busListener{m})
 		return err
 	}
 
-	m.other, err = bus.NewSwitch(m.cfg.Bus, id, listener{m})
+	m.switchableBus, err = bus.NewSwitch(m.cfg.Bus, id, busListener{m})
 	if err == nil {
-		m.bus = m.other
+		m.bus = m.switchableBus
 	}
 
 	return err
@@ -96,7 +96,7 @@ func (m *Manager) dial() (err error) {
 // If the settings are the same as before, Switch does nothing (MS-41). Unless it is patient, a switch is refused while
 // a machine is being created or terminated.
 func (m *Manager) Switch(ctx context.Context, to Other) (lost []string, err error) {
-	if m.other == nil {
+	if m.switchableBus == nil {
 		return nil, i18n.Errorf("switch the broker: Config.Switchable is not set")
 	}
 
@@ -115,13 +115,13 @@ func (m *Manager) Switch(ctx context.Context, to Other) (lost []string, err erro
 		return nil, i18n.Errorf("switch the broker: %w", err)
 	}
 
-	if err := m.begin(ctx, next, list); err != nil {
+	if err := m.beginSwitch(ctx, next, list); err != nil {
 		return nil, i18n.Errorf("switch the broker: %w", err)
 	}
 
-	defer m.done()
+	defer m.endSwitch()
 
-	if err := m.prove(ctx, to); err != nil {
+	if err := m.testNewBroker(ctx, to); err != nil {
 		return nil, err
 	}
 
@@ -129,35 +129,35 @@ func (m *Manager) Switch(ctx context.Context, to Other) (lost []string, err erro
 	m.reportProgress("the new broker works; the agents are being informed")
 	m.machines.setBrokerAccess(next)
 
-	missed, told := m.switchAgents(ctx, list, to.Within)
-	if !told && !to.Patient { // return to the old broker
+	missed, informed := m.switchAgents(ctx, list, to.Within)
+	if !informed && !to.Patient { // return to the old broker
 		m.machines.setBrokerAccess(before)
 		return nil, errors.Join(i18n.Errorf("switch the broker: no agent could be informed; "+
-			"nothing has changed"), m.other.Back(), m.settle(ctx))
+			"nothing has changed"), m.switchableBus.Back(), m.closeUnusedConnection(ctx))
 	}
 
 	if to.Patient {
-		m.gather(ctx, to, list, missed)
+		m.switchRemainingAgents(ctx, to, list, missed)
 		missed = nil
 	}
 
-	if m.stopped() { // Close closes both connections
-		return nil, m.over()
+	if m.isStopped() { // Close closes both connections
+		return nil, m.stoppedError()
 	}
 
-	if err := m.settle(ctx); err != nil {
+	if err := m.closeUnusedConnection(ctx); err != nil {
 		m.log.Warn("leave the old broker", "error", err)
 	}
 
-	return m.lose(ctx, missed), nil
+	return m.markAgentsLost(ctx, missed), nil
 }
 
 // testNewBroker connects to the new broker, sends a test message through it, and then calls to.Proved. If Proved fails,
 // it returns to the old broker.
-func (m *Manager) prove(ctx context.Context, to Other) error {
+func (m *Manager) testNewBroker(ctx context.Context, to Other) error {
 	proof, cancel := context.WithTimeout(ctx, to.Within)
 	defer cancel()
-	if err := m.other.To(proof, to.Bus); err != nil {
+	if err := m.switchableBus.To(proof, to.Bus); err != nil {
 		return err
 	}
 
@@ -166,7 +166,8 @@ func (m *Manager) prove(ctx context.Context, to Other) error {
 	}
 
 	if err := to.Proved(); err != nil {
-		return errors.Join(i18n.Errorf("switch the broker: %w", err), m.other.Back(), m.settle(ctx))
+		return errors.Join(i18n.Errorf("switch the broker: %w", err),
+			m.switchableBus.Back(), m.closeUnusedConnection(ctx))
 	}
 
 	return nil
@@ -179,13 +180,13 @@ func (m *Manager) reportProgress(text i18n.Text) {
 
 // runningAgents returns the machines that have a running agent. Unless patient is set, it fails if a machine is being
 // created or terminated.
-func (m *Manager) runningAgents(patient bool) (list []machine, err error) {
+func (m *Manager) runningAgents(patient bool) (list []agentRef, err error) {
 	for _, a := range m.Apps() {
 		for _, s := range a.Statuses {
 			switch {
 			case !s.Machine:
 			case s.State == lifecycle.DeployedStarted:
-				list = append(list, m.machine(a, s))
+				list = append(list, m.agentRefOf(a, s))
 			case !patient && (s.State == lifecycle.Deploying || s.State == lifecycle.Undeploying):
 				return nil, i18n.Errorf("%s of %s is %s; wait until that is over", s.Path, a.Name, s.State.String())
 			}
@@ -195,23 +196,23 @@ func (m *Manager) runningAgents(patient bool) (list []machine, err error) {
 	return list, nil
 }
 
-func (m *Manager) machine(a App, s manager.Status) machine {
-	return machine{a.Name, s.Path, target.Key{Domain: m.cfg.Domain, App: a.Name, Scope: s.Path, Gen: s.Gen}}
+func (m *Manager) agentRefOf(a App, s manager.Status) agentRef {
+	return agentRef{a.Name, s.Path, target.Key{Domain: m.cfg.Domain, App: a.Name, Scope: s.Path, Gen: s.Gen}}
 }
 
 // beginSwitch marks a switch as in progress, creates the agents' accounts on the new broker, and stores the settings
 // that each agent will get. It fails if another switch is in progress.
-func (m *Manager) begin(ctx context.Context, to brokerAccess, list []machine) error {
+func (m *Manager) beginSwitch(ctx context.Context, to brokerAccess, list []agentRef) error {
 	mv := &brokerSwitch{
-		settings: map[message.Target]map[string]string{},
-		ended:    map[string]manager.Finished{},
-		news:     make(chan struct{}, 1),
+		settings:    map[message.Target]map[string]string{},
+		results:     map[string]manager.Finished{},
+		resultAdded: make(chan struct{}, 1),
 	}
 
 	m.mu.Lock()
-	busy := m.move != nil
+	busy := m.activeSwitch != nil
 	if !busy {
-		m.move = mv
+		m.activeSwitch = mv
 	}
 	m.mu.Unlock()
 
@@ -221,7 +222,7 @@ func (m *Manager) begin(ctx context.Context, to brokerAccess, list []machine) er
 
 	for _, x := range list {
 		if err := m.prepareAgent(ctx, to, x); err != nil {
-			m.done()
+			m.endSwitch()
 			return err
 		}
 	}
@@ -230,12 +231,12 @@ func (m *Manager) begin(ctx context.Context, to brokerAccess, list []machine) er
 }
 
 // prepareAgent creates the account of an agent on the new broker, and stores the settings that the agent will get.
-func (m *Manager) prepareAgent(ctx context.Context, to brokerAccess, x machine) error {
-	if err := m.machines.admit(ctx, to, x.key); err != nil {
+func (m *Manager) prepareAgent(ctx context.Context, to brokerAccess, x agentRef) error {
+	if err := m.machines.ensureAccount(ctx, to, x.key); err != nil {
 		return err
 	}
 
-	told, err := m.machines.data(to, x.key)
+	told, err := m.machines.connectionData(to, x.key)
 	if err != nil {
 		return err
 	}
@@ -248,38 +249,38 @@ func (m *Manager) prepareAgent(ctx context.Context, to brokerAccess, x machine) 
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	m.move.settings[message.Agent(x.app, x.path)] = keys
+	m.activeSwitch.settings[message.Agent(x.app, x.path)] = keys
 	return nil
 }
 
 // endSwitch marks the broker switch as finished.
-func (m *Manager) done() {
+func (m *Manager) endSwitch() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.move = nil
+	m.activeSwitch = nil
 }
 
 // switchAgents informs agents of the new broker, and then waits until they connect. It returns the agents that did not
 // connect. informed is false if there were agents but none could be informed.
 func (m *Manager) switchAgents(
-	ctx context.Context, list []machine, within time.Duration,
-) (missed []machine, told bool) {
+	ctx context.Context, list []agentRef, within time.Duration,
+) (missed []agentRef, informed bool) {
 	deadline := time.Now().Add(within)
-	waits, missed := m.announce(ctx, list, deadline)
-	told = len(waits) > 0 || len(list) == 0
-	if !told {
+	waits, missed := m.announceSwitch(ctx, list, deadline)
+	informed = len(waits) > 0 || len(list) == 0
+	if !informed {
 		return missed, false
 	}
 
-	return append(missed, m.await(ctx, waits, deadline)...), true
+	return append(missed, m.awaitSwitchedAgents(ctx, waits, deadline)...), true
 }
 
 // announceSwitch informs each agent over the old broker. It returns the informed agents by operation id, and the agents
 // that could not be informed.
-func (m *Manager) announce(
-	ctx context.Context, list []machine, deadline time.Time,
-) (waits map[string]machine, lost []machine) {
-	waits = map[string]machine{}
+func (m *Manager) announceSwitch(
+	ctx context.Context, list []agentRef, deadline time.Time,
+) (waits map[string]agentRef, lost []agentRef) {
+	waits = map[string]agentRef{}
 	for _, x := range list {
 		id, err := m.Do(ctx, x.app, manager.MoveAgent{Path: x.path, Kind: userdata.RabbitMQ, Deadline: deadline})
 		if err != nil {
@@ -295,7 +296,9 @@ func (m *Manager) announce(
 
 // awaitSwitchedAgents waits until every agent has answered over the new broker, or until the deadline. It returns the
 // agents that did not answer or cannot use the new broker.
-func (m *Manager) await(ctx context.Context, waits map[string]machine, deadline time.Time) (lost []machine) {
+func (m *Manager) awaitSwitchedAgents(
+	ctx context.Context, waits map[string]agentRef, deadline time.Time,
+) (lost []agentRef) {
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
 
@@ -303,10 +306,10 @@ func (m *Manager) await(ctx context.Context, waits map[string]machine, deadline 
 
 	for len(waits) > 0 {
 		m.mu.Lock()
-		news := m.move.news
+		news := m.activeSwitch.resultAdded
 
 		for id, x := range waits {
-			f, ended := m.move.ended[id]
+			f, ended := m.activeSwitch.results[id]
 			if !ended {
 				continue
 			}
@@ -345,14 +348,14 @@ func (m *Manager) await(ctx context.Context, waits map[string]machine, deadline 
 }
 
 // closeUnusedConnection closes the broker connection that is no longer used.
-func (m *Manager) settle(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), settleLimit)
+func (m *Manager) closeUnusedConnection(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), oldBrokerTimeout)
 	defer cancel()
-	return m.other.Settle(ctx)
+	return m.switchableBus.Settle(ctx)
 }
 
 // markAgentsLost tells the state machine about the agents that did not connect, and returns their sorted names.
-func (m *Manager) lose(ctx context.Context, list []machine) (lost []string) {
+func (m *Manager) markAgentsLost(ctx context.Context, list []agentRef) (lost []string) {
 	for _, x := range list {
 		lost = append(lost, x.app+" "+x.path)
 		if _, err := m.Do(context.WithoutCancel(ctx), x.app, manager.LoseAgent{Path: x.path}); err != nil {
@@ -366,18 +369,18 @@ func (m *Manager) lose(ctx context.Context, list []machine) (lost []string) {
 
 // recordSwitchResult records the result of an operation while a switch is in progress, because it may be an agent's
 // answer. The event loop calls it.
-func (m *Manager) answered(e manager.Finished) {
+func (m *Manager) recordSwitchResult(e manager.Finished) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	if m.move == nil {
+	if m.activeSwitch == nil {
 		return
 	}
 
-	m.move.ended[e.ID] = e
+	m.activeSwitch.results[e.ID] = e
 
 	select {
-	case m.move.news <- struct{}{}:
+	case m.activeSwitch.resultAdded <- struct{}{}:
 	default:
 	}
 }
@@ -386,14 +389,14 @@ func (m *Manager) answered(e manager.Finished) {
 // brokers.
 func (m *Manager) publishOnBus(p fsm.Publish) error {
 	announced, ok := p.Msg.Body.(*message.MessagingSwitch)
-	if !ok || m.other == nil {
+	if !ok || m.switchableBus == nil {
 		return m.bus.Publish(p.To, p.Msg)
 	}
 
 	m.mu.Lock()
 	var settings map[string]string
-	if m.move != nil {
-		settings = m.move.settings[p.To]
+	if m.activeSwitch != nil {
+		settings = m.activeSwitch.settings[p.To]
 	}
 	m.mu.Unlock()
 
@@ -406,5 +409,5 @@ func (m *Manager) publishOnBus(p fsm.Publish) error {
 	body.Settings = settings
 	msg.Body = &body
 
-	return m.other.PublishEverywhere(p.To, &msg)
+	return m.switchableBus.PublishEverywhere(p.To, &msg)
 }

@@ -14,9 +14,9 @@ import (
 
 // These durations count from the moment at which a usage query was sent.
 const (
-	usageShared = time.Second      // other clients get the same answer for this long
-	usageWait   = 2 * time.Second  // clients wait this long for the answer
-	usageRetry  = 15 * time.Second // a silent agent gets no new query for this long
+	usageCacheTime  = time.Second      // other clients get the same answer for this long
+	usageTimeout    = 2 * time.Second  // clients wait this long for the answer
+	usageRetryDelay = 15 * time.Second // a silent agent gets no new query for this long
 )
 
 // usageQueries holds the last usage query for each agent. It works outside the state machine. The zero value is ready
@@ -54,7 +54,7 @@ func (m *Manager) Usage(ctx context.Context, name string) api.Usage {
 // collect queries each connected agent of an application through send, or reuses a recent query, and merges the answers
 // by instance path.
 func (u *usageQueries) collect(ctx context.Context, app App, send func(message.Target, string) error) api.Usage {
-	u.expire()
+	u.dropExpired()
 
 	usage := api.Usage{}
 	asked := map[string]*usageQuery{}
@@ -75,7 +75,7 @@ func (u *usageQueries) collect(ctx context.Context, app App, send func(message.T
 	}
 
 	for machine, q := range asked {
-		report := q.await(ctx)
+		report := q.awaitReport(ctx)
 		for _, l := range report.Loads {
 			if strings.HasPrefix(l.Path+"/", machine+"/") {
 				add(l.Path, api.Figures{Load: &api.Load{MilliCPU: l.MilliCPU, Memory: l.Memory}})
@@ -92,11 +92,11 @@ func (u *usageQueries) collect(ctx context.Context, app App, send func(message.T
 }
 
 // dropExpired forgets the queries whose answer is outdated, or that may be sent again.
-func (u *usageQueries) expire() {
+func (u *usageQueries) dropExpired() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	maps.DeleteFunc(u.last, func(_ message.Target, q *usageQuery) bool {
-		return time.Since(q.sent) >= usageRetry || (q.report != nil && time.Since(q.sent) >= usageShared)
+		return time.Since(q.sent) >= usageRetryDelay || (q.report != nil && time.Since(q.sent) >= usageCacheTime)
 	})
 }
 
@@ -111,18 +111,18 @@ func (u *usageQueries) queryFor(agent message.Target) (q *usageQuery, isNew bool
 
 	isNew = u.last[agent] == nil
 	if isNew {
-		u.last[agent] = &usageQuery{corr: epoch(), sent: time.Now(), answered: make(chan struct{})}
+		u.last[agent] = &usageQuery{corr: randomUUID(), sent: time.Now(), answered: make(chan struct{})}
 	}
 
 	return u.last[agent], isNew
 }
 
 // awaitReport waits for the answer to the query. It returns an empty report if the answer is late.
-func (q *usageQuery) await(ctx context.Context) *message.UsageReport {
+func (q *usageQuery) awaitReport(ctx context.Context) *message.UsageReport {
 	select {
 	case <-q.answered:
 	case <-ctx.Done():
-	case <-time.After(usageWait - time.Since(q.sent)):
+	case <-time.After(usageTimeout - time.Since(q.sent)):
 	}
 
 	select {
@@ -135,7 +135,7 @@ func (q *usageQuery) await(ctx context.Context) *message.UsageReport {
 
 // handleReport passes a usage report to the query that waits for it. It returns false if the message is not a usage
 // report.
-func (u *usageQueries) take(m *message.Envelope) bool {
+func (u *usageQueries) handleReport(m *message.Envelope) bool {
 	report, ok := m.Body.(*message.UsageReport)
 	if !ok {
 		return false

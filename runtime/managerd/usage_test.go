@@ -28,7 +28,7 @@ func TestUsageOfTheAgentsThatAnswer(t *testing.T) {
 		var asked []string
 		send := func(to message.Target, corr string) error {
 			asked = append(asked, to.Path)
-			u.take(&message.Envelope{From: message.From{Scope: "/lb"}, Corr: corr, Body: &message.UsageReport{
+			u.handleReport(&message.Envelope{From: message.From{Scope: "/lb"}, Corr: corr, Body: &message.UsageReport{
 				Loads:    []message.Load{{Path: "/lb", MilliCPU: 5, Memory: 9}, {Path: "/old", Memory: 1}},
 				Backends: []message.BackendCount{{Path: "/old/web", Requests: 3}, {Path: "/gone", Requests: 1}},
 			}})
@@ -43,7 +43,7 @@ func TestUsageOfTheAgentsThatAnswer(t *testing.T) {
 			}
 		}
 
-		if fmt.Sprint(asked) != "[/lb /silent /lb]" || time.Since(began) != usageWait {
+		if fmt.Sprint(asked) != "[/lb /silent /lb]" || time.Since(began) != usageTimeout {
 			t.Errorf("asked %v in %v", asked, time.Since(began))
 		}
 	})

@@ -26,29 +26,29 @@ import (
 
 // initViews creates the first snapshots from the journal alone, so the states on existing machines are marked as
 // unknown.
-func (m *Manager) showStored() {
-	m.show()
+func (m *Manager) initViews() {
+	m.updateViews()
 	for name, a := range m.views {
 		m.views[name] = a.Stored()
 	}
 }
 
 // probeRefreshInterval is how often the snapshots get the values of probes, however many reports arrive.
-const measureEvery = time.Second
+const probeRefreshInterval = time.Second
 
 // updateViews updates the snapshots of the applications that have changed, wakes up the callers of Wait, and queues the
 // readable copies. The event loop calls it after each batch of steps, because only the loop may read the state machine.
 // Readers are not blocked meanwhile.
-func (m *Manager) show() {
+func (m *Manager) updateViews() {
 	names := m.store.state.Apps()
 	damaged := m.store.state.DamagedApps()
 	next := map[string]App{}
 	same := len(names)+len(damaged) == len(m.views)
 
 	now := m.cfg.Now()
-	measure := now.Sub(m.measured).Abs() >= measureEvery
+	measure := now.Sub(m.probesRefreshedAt).Abs() >= probeRefreshInterval
 	if measure {
-		m.measured = now
+		m.probesRefreshedAt = now
 	}
 
 	for _, name := range names {
@@ -69,7 +69,7 @@ func (m *Manager) show() {
 				Recovering: m.store.state.Recovering(name),
 			}
 
-			old.Requested = m.requested(name, old.Statuses)
+			old.Requested = m.requestedProperties(name, old.Statuses)
 
 			if old.Barrier.State == settling.Settled {
 				old.OutdatedContainers = m.store.state.OutdatedContainers(name)
@@ -92,17 +92,17 @@ func (m *Manager) show() {
 	if !same {
 		m.mu.Lock()
 		m.views = next
-		close(m.changed)
-		m.changed = make(chan struct{})
+		close(m.viewsChanged)
+		m.viewsChanged = make(chan struct{})
 		m.mu.Unlock()
 	}
 
-	m.offer()
+	m.queueExport()
 }
 
 // requestedProperties returns the properties with which the machines of an application were requested, by path. It
 // returns nil if there are no machines.
-func (m *Manager) requested(name string, statuses []manager.Status) (all map[string]map[string]string) {
+func (m *Manager) requestedProperties(name string, statuses []manager.Status) (all map[string]map[string]string) {
 	for i := range statuses {
 		if !statuses[i].Machine {
 			continue
@@ -143,19 +143,19 @@ func (m *Manager) App(name string) (App, bool) {
 // Snapshot returns the snapshot of an application, and the revision of the last event that it includes. It includes no
 // later event.
 func (m *Manager) Snapshot(name string) (a App, revision uint64) {
-	m.committing.Lock()
-	defer m.committing.Unlock()
+	m.commitMu.Lock()
+	defer m.commitMu.Unlock()
 	a, _ = m.App(name)
 	return a, m.feed.Revision()
 }
 
 // SnapshotWithHistory is like Snapshot, but also returns up to limit history records up to that revision, newest first.
 func (m *Manager) SnapshotWithHistory(name string, limit int) (a App, revision uint64, h []store.Record, err error) {
-	m.committing.Lock()
+	m.commitMu.Lock()
 	a, _ = m.App(name)
 	revision = m.feed.Revision()
 	h, err = m.History(store.Query{Limit: 1})
-	m.committing.Unlock() // the event loop does not wait for the other records
+	m.commitMu.Unlock() // the event loop does not wait for the other records
 
 	if limit == 0 || len(h) == 0 {
 		return a, revision, nil, err
@@ -167,21 +167,21 @@ func (m *Manager) SnapshotWithHistory(name string, limit int) (a App, revision u
 
 // Wait waits until a condition is true for an application. If the application does not exist, the condition gets the
 // zero App. It is evaluated after every change, on the caller's goroutine.
-func (m *Manager) Wait(ctx context.Context, name string, holds func(App) bool) error {
+func (m *Manager) Wait(ctx context.Context, name string, condition func(App) bool) error {
 	for {
 		m.mu.Lock()
 		app := m.views[name]
-		changed := m.changed
+		changed := m.viewsChanged
 		m.mu.Unlock()
 
-		if holds(app) {
+		if condition(app) {
 			return nil
 		}
 
 		select {
 		case <-changed:
 		case <-m.ended:
-			return m.over()
+			return m.stoppedError()
 		case <-ctx.Done():
 			return i18n.Errorf("wait for %s: %w", name, ctx.Err())
 		}
@@ -189,7 +189,7 @@ func (m *Manager) Wait(ctx context.Context, name string, holds func(App) bool) e
 }
 
 // stoppedError returns the error for calls that are made after the manager has stopped.
-func (m *Manager) over() error {
+func (m *Manager) stoppedError() error {
 	if m.endCause != nil {
 		return i18n.Errorf("the manager stopped: %w", m.endCause)
 	}
@@ -197,64 +197,64 @@ func (m *Manager) over() error {
 }
 
 // exportInterval is the minimum interval between two writes of readable copies (MG-50).
-const exportEvery = 200 * time.Millisecond
+const exportInterval = 200 * time.Millisecond
 
 // exportBatch is a set of changes to the readable copies, which are the files that show the stored applications and
 // targets to users.
-type copies struct {
-	files []store.File
-	gone  []string // the folders to remove
+type exportBatch struct {
+	files   []store.File
+	removed []string // the folders to remove
 }
 
 // These are the folders of the readable copies.
 const (
-	ofApps    = "applications/"
-	ofTargets = "targets/"
+	appsFolder    = "applications/"
+	targetsFolder = "targets/"
 )
 
 // findExistingCopies records the readable copies that a previous process wrote, so that obsolete copies are removed and
 // the others are updated.
-func (m *Manager) exported() {
-	m.retarget = true
+func (m *Manager) findExistingCopies() {
+	m.targetsChanged = true
 
-	for _, folder := range []string{ofApps, ofTargets} {
+	for _, folder := range []string{appsFolder, targetsFolder} {
 		entries, err := os.ReadDir(filepath.Join(m.cfg.Dir, folder))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			m.log.Warn("look for readable copies", "error", err)
 		}
 
 		for _, e := range entries {
-			m.written[folder+e.Name()] = 0
+			m.exportedVersions[folder+e.Name()] = 0
 		}
 	}
 }
 
 // takeChangedCopies returns the readable copies that have changed since the last call, and marks them as written. Only
 // the event loop calls it, or stopGoroutines after the loop has stopped.
-func (m *Manager) readable() (c copies) {
+func (m *Manager) takeChangedCopies() (c exportBatch) {
 	there := map[string]bool{}
 	for name, a := range m.views {
-		there[ofApps+name] = true
-		if a.Damaged == "" && m.written[ofApps+name] != a.Version {
+		there[appsFolder+name] = true
+		if a.Damaged == "" && m.exportedVersions[appsFolder+name] != a.Version {
 			c.files = append(c.files, store.Readable(m.store.state, name)...)
-			m.written[ofApps+name] = a.Version
+			m.exportedVersions[appsFolder+name] = a.Version
 		}
 	}
 
 	for _, t := range m.store.state.Targets() {
-		there[ofTargets+t.ID] = true
-		m.written[ofTargets+t.ID] = 1
+		there[targetsFolder+t.ID] = true
+		m.exportedVersions[targetsFolder+t.ID] = 1
 	}
 
-	if m.retarget {
-		m.retarget = false
-		c.files = append(c.files, store.ReadableTargets(m.store.state, m.public)...)
+	if m.targetsChanged {
+		m.targetsChanged = false
+		c.files = append(c.files, store.ReadableTargets(m.store.state, m.publicProperties)...)
 	}
 
-	for name := range m.written {
+	for name := range m.exportedVersions {
 		if !there[name] {
-			c.gone = append(c.gone, name)
-			delete(m.written, name)
+			c.removed = append(c.removed, name)
+			delete(m.exportedVersions, name)
 		}
 	}
 
@@ -263,7 +263,7 @@ func (m *Manager) readable() (c copies) {
 
 // publicProperties returns the properties of a target with the secrets masked. If the handler is unknown, secrets are
 // only recognised by the names of their keys.
-func (m *Manager) public(t manager.Target) map[string]string {
+func (m *Manager) publicProperties(t manager.Target) map[string]string {
 	var about target.Description
 	if h, err := m.cfg.Targets.Handler(t.Properties["handler"]); err == nil {
 		about = h.Describe()
@@ -273,7 +273,7 @@ func (m *Manager) public(t manager.Target) map[string]string {
 
 // affectsTargets reports whether a step may have changed the readable copies of targets: their definitions,
 // associations or machines.
-func retargets(s eventloop.Step) bool {
+func affectsTargets(s eventloop.Step) bool {
 	return slices.ContainsFunc(s.Effects, func(e fsm.Effect) bool {
 		switch e.(type) {
 		case manager.TargetChanged, manager.TemplateChanged,
@@ -290,37 +290,37 @@ func retargets(s eventloop.Step) bool {
 
 // queueExport passes the changed readable copies to the goroutine that writes them. If that goroutine is busy, a later
 // call passes them.
-func (m *Manager) offer() {
+func (m *Manager) queueExport() {
 	if len(m.exports) > 0 {
 		return
 	}
 
-	if c := m.readable(); len(c.files)+len(c.gone) > 0 {
+	if c := m.takeChangedCopies(); len(c.files)+len(c.removed) > 0 {
 		m.exports <- c // the buffer is free, because only the event loop sends
 	}
 }
 
 // runExporter writes the queued readable copies until ctx is cancelled.
-func (m *Manager) export(ctx context.Context) {
-	for retry.Sleep(ctx, exportEvery) == nil {
+func (m *Manager) runExporter(ctx context.Context) {
+	for retry.Sleep(ctx, exportInterval) == nil {
 		select {
 		case <-ctx.Done():
 			return
 		case c := <-m.exports:
-			m.write(c)
+			m.writeCopies(c)
 		}
 	}
 }
 
 // writeCopies writes and removes the readable copies of a batch. Errors are only logged.
-func (m *Manager) write(c copies) {
+func (m *Manager) writeCopies(c exportBatch) {
 	if len(c.files) > 0 {
 		if err := m.store.Export(c.files); err != nil {
 			m.log.Warn("write readable copies", "error", err)
 		}
 	}
 
-	for _, name := range c.gone {
+	for _, name := range c.removed {
 		if err := m.store.Unexport(name); err != nil {
 			m.log.Warn("remove a readable copy", "of", name, "error", err)
 		}
@@ -328,13 +328,13 @@ func (m *Manager) write(c copies) {
 }
 
 // exportRemaining writes the remaining readable copies after the event loop has stopped.
-func (m *Manager) exportLast() {
+func (m *Manager) exportRemaining() {
 	select {
 	case c := <-m.exports:
-		m.write(c)
+		m.writeCopies(c)
 	default:
 	}
-	m.write(m.readable())
+	m.writeCopies(m.takeChangedCopies())
 }
 
 // Templates returns all templates, including damaged ones (MG-53). It waits for a template that is being loaded,

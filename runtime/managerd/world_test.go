@@ -374,13 +374,13 @@ func (w *world) open(t testing.TB) {
 func (w *world) dying(t testing.TB, n int, after bool) {
 	t.Helper()
 
-	j, restored, err := openJournal(w.config.filled())
+	j, restored, err := openJournal(w.config.withDefaults())
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	at := 0
-	j.die = func(now bool) error {
+	j.crashHook = func(now bool) error {
 		if now == after {
 			at++
 		}
@@ -392,7 +392,7 @@ func (w *world) dying(t testing.TB, n int, after bool) {
 		return nil
 	}
 
-	w.Manager, err = start(t.Context(), w.config.filled(), j, restored)
+	w.Manager, err = startManager(t.Context(), w.config.withDefaults(), j, restored)
 	if err != nil {
 		_ = j.Close()
 		t.Fatal(err)

@@ -26,11 +26,11 @@ type Preferences struct{ values *properties.Values }
 
 // In reports whether the application in dir has a preferences file.
 func In(dir string) bool {
-	_, err := os.Stat(path(dir))
+	_, err := os.Stat(filePath(dir))
 	return err == nil
 }
 
-func path(dir string) string { return filepath.Join(dir, filepath.FromSlash(File)) }
+func filePath(dir string) string { return filepath.Join(dir, filepath.FromSlash(File)) }
 
 // Read reads the preferences in the folder of an application. If the file does not exist, the preferences are empty.
 func Read(dir string) (Preferences, error) {
@@ -54,7 +54,7 @@ func (p Preferences) value(key string) string {
 }
 
 // listValue splits the value of a key at commas, and drops empty items and duplicates.
-func (p Preferences) list(key string) (values []string) {
+func (p Preferences) listValue(key string) (values []string) {
 	for v := range strings.SplitSeq(p.value(key), ",") {
 		v = strings.TrimSpace(v)
 		if v != "" && !slices.Contains(values, v) {
@@ -65,21 +65,21 @@ func (p Preferences) list(key string) (values []string) {
 }
 
 // boolValue reports whether the value of a key is "true".
-func (p Preferences) flag(key string) bool { return p.value(key) == "true" }
+func (p Preferences) boolValue(key string) bool { return p.value(key) == "true" }
 
 // Mail returns the sender for e-mails. files is the transport to use if the preferences ask for messages to be written
 // to files. resolve returns the password that a reference such as ${secret:mail} stands for.
 func (p Preferences) Mail(files mail.Folder, resolve func(string) (string, error)) (mail.Sender, error) {
-	by := mail.Sender{From: p.value("mail.from"), To: p.list("email.default.recipients")}
-	by.Optional = p.value("email.on-failure") == "continue"
+	sender := mail.Sender{From: p.value("mail.from"), To: p.listValue("email.default.recipients")}
+	sender.Optional = p.value("email.on-failure") == "continue"
 	switch err := p.values.ErrOf("mail.", "email."); {
 	case err != nil:
-		return by, err
+		return sender, err
 	case p.value("mail.transport") == "files":
-		by.Transport = files
-		return by, nil
+		sender.Transport = files
+		return sender, nil
 	case p.value("mail.smtp.host") == "":
-		return by, i18n.Errorf("no server for e-mail is known: write mail.smtp.host into %s", File)
+		return sender, i18n.Errorf("no server for e-mail is known: write mail.smtp.host into %s", File)
 	}
 
 	server := mail.SMTP{
@@ -91,29 +91,29 @@ func (p Preferences) Mail(files mail.Folder, resolve func(string) (string, error
 	switch {
 	case server.Port == "465":
 		server.Encryption = mail.TLS
-	case !p.flag("mail.smtp.starttls.enable"):
+	case !p.boolValue("mail.smtp.starttls.enable"):
 		server.Encryption = mail.Plain
 	}
 
-	trusted := p.list("mail.smtp.ssl.trust")
+	trusted := p.listValue("mail.smtp.ssl.trust")
 	server.AnyCertificate = slices.Contains(trusted, server.Host) || slices.Contains(trusted, "*")
 
-	if p.flag("mail.smtp.auth") && p.value("mail.user") != "" {
+	if p.boolValue("mail.smtp.auth") && p.value("mail.user") != "" {
 		var err error
 		server.User = p.value("mail.user")
 		server.Password, err = resolve(p.value("mail.password"))
 		if err != nil {
-			return by, i18n.Errorf("%s: mail.password: %w", File, err)
+			return sender, i18n.Errorf("%s: mail.password: %w", File, err)
 		}
 	}
 
-	by.Transport = server
-	return by, nil
+	sender.Transport = server
+	return sender, nil
 }
 
 // Webhook returns the webhook whose URL is the value of a key. resolve replaces references to secrets in the URL.
 func (p Preferences) Webhook(key string, resolve func(string) (string, error)) (h webhook.Hook, err error) {
-	h = webhook.Hook{Escape: p.flag("webhook.escape"), Optional: p.value("webhook.on-failure") == "continue"}
+	h = webhook.Hook{Escape: p.boolValue("webhook.escape"), Optional: p.value("webhook.on-failure") == "continue"}
 
 	if err := p.values.ErrOf("webhook.escape", "webhook.on-failure"); err != nil {
 		return h, err
@@ -129,7 +129,7 @@ func (p Preferences) Webhook(key string, resolve func(string) (string, error)) (
 
 // AlarmRecipients returns the addresses that get every alarm.
 func (p Preferences) AlarmRecipients() ([]string, error) {
-	return p.list("alarm.recipients"), p.values.ErrOf("alarm.recipients")
+	return p.listValue("alarm.recipients"), p.values.ErrOf("alarm.recipients")
 }
 
 // Limits returns the limit on the number of machines. set is false if the file does not set one.
@@ -144,5 +144,5 @@ func (p Preferences) Limits() (limits manager.SetLimits, set bool, err error) {
 		return limits, true, nil
 	}
 
-	return manager.SetLimits{Limited: true, Machines: n, Lenient: !p.flag(strict)}, true, nil
+	return manager.SetLimits{Limited: true, Machines: n, Lenient: !p.boolValue(strict)}, true, nil
 }

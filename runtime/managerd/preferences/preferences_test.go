@@ -18,7 +18,7 @@ func with(t *testing.T, text string) Preferences {
 
 	dir := t.TempDir()
 	if err := errors.Join(os.Mkdir(filepath.Join(dir, ".roboconf"), 0o755),
-		os.WriteFile(path(dir), []byte(text), 0o600)); err != nil {
+		os.WriteFile(filePath(dir), []byte(text), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 

@@ -15,7 +15,7 @@ import (
 )
 
 // templateExt is the file extension of templates.
-const suffix = ".tpl"
+const templateExt = ".tpl"
 
 // Folder keeps documents up to date: one for each template in a folder and each application. It is not safe for
 // concurrent use.
@@ -27,8 +27,8 @@ type Folder struct {
 	// Nothing is written outside of Output (MG-82).
 	Output string
 
-	done map[document]state
-	apps map[string]bool // the applications that may have documents
+	states map[document]documentState
+	apps   map[string]bool // the applications that may have documents
 }
 
 // document identifies a document by application and template.
@@ -36,11 +36,11 @@ type document struct{ app, template string }
 
 // documentState identifies the input from which a document was last generated, and holds the last error that was
 // reported for it.
-type state struct {
-	version  uint64
-	modified time.Time
-	size     int64
-	told     string
+type documentState struct {
+	version   uint64
+	modified  time.Time
+	size      int64
+	lastError string
 }
 
 // Adopt records that an application may have documents from a previous process. Refresh then removes them once the
@@ -57,14 +57,14 @@ func (f *Folder) Adopt(app string) {
 // of deleted applications (MG-83). It only returns errors that it has not returned before. An error does not affect the
 // other documents (MG-84).
 func (f *Folder) Refresh(apps []App) []error {
-	if f.done == nil {
-		f.done = map[document]state{}
+	if f.states == nil {
+		f.states = map[document]documentState{}
 	}
 
-	errs := f.dropDeleted(apps)
+	errs := f.removeDeletedApps(apps)
 
-	common, err := templates(f.Templates, "")
-	errs = f.addError(errs, document{}, state{}, err)
+	common, err := listTemplates(f.Templates, "")
+	errs = f.recordResult(errs, document{}, documentState{}, err)
 	if err != nil {
 		return errs
 	}
@@ -74,10 +74,10 @@ func (f *Folder) Refresh(apps []App) []error {
 			continue
 		}
 
-		own, err := templates(f.Templates, app.Name)
-		errs = f.addError(errs, document{app: app.Name}, state{}, err)
+		own, err := listTemplates(f.Templates, app.Name)
+		errs = f.recordResult(errs, document{app: app.Name}, documentState{}, err)
 		for _, t := range append(own, common...) {
-			errs = f.one(errs, app, t)
+			errs = f.refreshDocument(errs, app, t)
 		}
 	}
 
@@ -85,7 +85,7 @@ func (f *Folder) Refresh(apps []App) []error {
 }
 
 // removeDeletedApps removes the documents of the known applications that are not in apps.
-func (f *Folder) dropDeleted(apps []App) (errs []error) {
+func (f *Folder) removeDeletedApps(apps []App) (errs []error) {
 	exists := map[string]bool{}
 	for _, app := range apps {
 		exists[app.Name] = true
@@ -94,7 +94,7 @@ func (f *Folder) dropDeleted(apps []App) (errs []error) {
 
 	for name := range f.apps {
 		if !exists[name] {
-			errs = f.drop(errs, name)
+			errs = f.removeDocuments(errs, name)
 		}
 	}
 
@@ -102,16 +102,16 @@ func (f *Folder) dropDeleted(apps []App) (errs []error) {
 }
 
 // templateFile is a template in the folder of templates.
-type template struct {
+type templateFile struct {
 	name string // relative to the folder of templates
 	info fs.FileInfo
 }
 
 // listTemplates returns the templates that are directly in a subfolder of dir, or in dir itself if subfolder is "". A
 // missing subfolder has no templates.
-func templates(dir, below string) (list []template, err error) {
-	entries, err := os.ReadDir(filepath.Join(dir, below))
-	if errors.Is(err, fs.ErrNotExist) && below != "" {
+func listTemplates(dir, subfolder string) (list []templateFile, err error) {
+	entries, err := os.ReadDir(filepath.Join(dir, subfolder))
+	if errors.Is(err, fs.ErrNotExist) && subfolder != "" {
 		return nil, nil
 	}
 
@@ -120,9 +120,9 @@ func templates(dir, below string) (list []template, err error) {
 			continue
 		}
 
-		if info, err := os.Stat(filepath.Join(dir, below, e.Name())); err == nil &&
-			info.Mode().IsRegular() && strings.HasSuffix(e.Name(), suffix) {
-			list = append(list, template{path.Join(below, e.Name()), info})
+		if info, err := os.Stat(filepath.Join(dir, subfolder, e.Name())); err == nil &&
+			info.Mode().IsRegular() && strings.HasSuffix(e.Name(), templateExt) {
+			list = append(list, templateFile{path.Join(subfolder, e.Name()), info})
 		}
 	}
 
@@ -130,17 +130,17 @@ func templates(dir, below string) (list []template, err error) {
 }
 
 // refreshDocument writes one document, unless its input is unchanged. It returns errs with any new error appended.
-func (f *Folder) one(errs []error, app App, t template) []error {
+func (f *Folder) refreshDocument(errs []error, app App, t templateFile) []error {
 	d := document{app.Name, t.name}
-	now := state{version: app.Version, modified: t.info.ModTime(), size: t.info.Size()}
+	now := documentState{version: app.Version, modified: t.info.ModTime(), size: t.info.Size()}
 
-	before := f.done[d]
-	now.told = before.told
+	before := f.states[d]
+	now.lastError = before.lastError
 	if before == now {
 		return errs
 	}
 
-	warnings, err := f.write(app, t.name)
+	warnings, err := f.writeDocument(app, t.name)
 	for _, w := range warnings {
 		err = errors.Join(err, errors.New(w))
 	}
@@ -149,27 +149,27 @@ func (f *Folder) one(errs []error, app App, t template) []error {
 		err = i18n.Errorf("report %s for %s: %w", t.name, app.Name, err)
 	}
 
-	return f.addError(errs, d, now, err)
+	return f.recordResult(errs, d, now, err)
 }
 
 // recordResult stores the state of a document, and appends err to errs unless the same error was returned last time. A
 // failed document is tried again when its input changes.
-func (f *Folder) addError(errs []error, d document, now state, err error) []error {
-	before := f.done[d].told
-	now.told = ""
+func (f *Folder) recordResult(errs []error, d document, now documentState, err error) []error {
+	before := f.states[d].lastError
+	now.lastError = ""
 	if err != nil {
-		now.told = err.Error()
-		if now.told != before {
+		now.lastError = err.Error()
+		if now.lastError != before {
 			errs = append(errs, err)
 		}
 	}
 
-	f.done[d] = now
+	f.states[d] = now
 	return errs
 }
 
 // writeDocument renders the named template for an application, and writes the result.
-func (f *Folder) write(app App, name string) (warnings []string, err error) {
+func (f *Folder) writeDocument(app App, name string) (warnings []string, err error) {
 	text, err := os.ReadFile(filepath.Join(f.Templates, filepath.FromSlash(name)))
 	if err != nil {
 		return nil, err
@@ -180,19 +180,19 @@ func (f *Folder) write(app App, name string) (warnings []string, err error) {
 		return warnings, err
 	}
 
-	to := path.Join(app.Name, strings.TrimSuffix(path.Base(name), suffix))
+	to := path.Join(app.Name, strings.TrimSuffix(path.Base(name), templateExt))
 	if own := Directives(string(text))["output"]; own != "" {
-		if to, err = f.place(strings.ReplaceAll(own, "${app}", app.Name)); err != nil {
+		if to, err = f.checkOutputPath(strings.ReplaceAll(own, "${app}", app.Name)); err != nil {
 			return warnings, err
 		}
 	}
 
-	return warnings, f.replace(filepath.FromSlash(to), []byte(out))
+	return warnings, f.writeIfChanged(filepath.FromSlash(to), []byte(out))
 }
 
 // checkOutputPath validates the path that a template sets for its document, and returns it relative to the Output
 // folder. The path must be inside that folder.
-func (f *Folder) place(name string) (string, error) {
+func (f *Folder) checkOutputPath(name string) (string, error) {
 	if filepath.IsAbs(name) {
 		base, err := filepath.Abs(f.Output)
 		if err == nil {
@@ -213,7 +213,7 @@ func (f *Folder) place(name string) (string, error) {
 }
 
 // writeIfChanged writes a document atomically, unless its content is unchanged.
-func (f *Folder) replace(name string, data []byte) error {
+func (f *Folder) writeIfChanged(name string, data []byte) error {
 	if err := os.MkdirAll(f.Output, 0o755); err != nil {
 		return err
 	}
@@ -242,16 +242,16 @@ func (f *Folder) replace(name string, data []byte) error {
 
 // removeDocuments removes the documents of a deleted application, except those whose template sets the path (MG-83). It
 // returns errs with any new error appended.
-func (f *Folder) drop(errs []error, app string) []error {
+func (f *Folder) removeDocuments(errs []error, app string) []error {
 	if err := os.RemoveAll(filepath.Join(f.Output, app)); err != nil {
-		return f.addError(errs, document{app: app}, state{}, err)
+		return f.recordResult(errs, document{app: app}, documentState{}, err)
 	}
 
 	delete(f.apps, app)
 
-	for d := range f.done {
+	for d := range f.states {
 		if d.app == app {
-			delete(f.done, d)
+			delete(f.states, d)
 		}
 	}
 

@@ -22,11 +22,11 @@ type App struct {
 }
 
 // descendantsKey is the key under which an instance's descendants are stored. No template can refer to this name.
-const belowKey = "\x00below"
+const descendantsKey = "\x00below"
 
 // templateValues returns the values that templates can use for an application.
-func gather(app App) mustache.Tree {
-	g := gatherer{
+func templateValues(app App) mustache.Tree {
+	g := valueBuilder{
 		app:    app,
 		status: make(map[string]*manager.Status, len(app.Statuses)),
 		byPath: map[string]mustache.Tree{},
@@ -44,7 +44,7 @@ func gather(app App) mustache.Tree {
 
 	all := []mustache.Tree{}
 	for _, root := range app.Instances {
-		top := g.instance("", "", nil, root)
+		top := g.instanceValues("", "", nil, root)
 		level := []mustache.Tree{top}
 		for k := 0; k < len(level); k++ { // breadth first
 			children, _ := level[k]["children"].([]mustache.Tree)
@@ -54,7 +54,7 @@ func gather(app App) mustache.Tree {
 	}
 
 	for _, i := range all {
-		g.link(i)
+		g.addCrossReferences(i)
 	}
 
 	components := []mustache.Tree{}
@@ -78,7 +78,7 @@ func gather(app App) mustache.Tree {
 }
 
 // valueBuilder builds the template values of an application's instances.
-type gatherer struct {
+type valueBuilder struct {
 	app    App
 	status map[string]*manager.Status
 	byPath map[string]mustache.Tree
@@ -87,8 +87,10 @@ type gatherer struct {
 
 // instanceValues returns the values of an instance, including its descendants. address is the address of the machine
 // that contains the instance.
-func (g *gatherer) instance(above, address string, parent mustache.Tree, i *model.Instance) mustache.Tree {
-	path := above + "/" + i.Name
+func (g *valueBuilder) instanceValues(
+	parentPath, address string, parent mustache.Tree, i *model.Instance,
+) mustache.Tree {
+	path := parentPath + "/" + i.Name
 	s := g.status[path]
 	if s == nil {
 		s = &manager.Status{}
@@ -105,11 +107,11 @@ func (g *gatherer) instance(above, address string, parent mustache.Tree, i *mode
 		"status":         s.State.String(),
 		"statusIsStable": !s.State.Transitive() && s.State != lifecycle.Problem,
 		"component":      i.Component,
-		"types":          g.types(c),
+		"types":          g.typeNames(c),
 		"ip":             address,
 		"installer":      g.app.Graph.Installer(c),
-		"exports":        variables(exports),
-		"data":           pairs(i.Data),
+		"exports":        variableValues(exports),
+		"data":           sortedPairs(i.Data),
 	}
 
 	if parent != nil {
@@ -123,24 +125,24 @@ func (g *gatherer) instance(above, address string, parent mustache.Tree, i *mode
 	children := []mustache.Tree{}
 	below := []mustache.Tree{}
 	for _, child := range i.Children {
-		made := g.instance(path, address, t, child)
+		made := g.instanceValues(path, address, t, child)
 		children = append(children, made)
-		deeper, _ := made[belowKey].([]mustache.Tree)
+		deeper, _ := made[descendantsKey].([]mustache.Tree)
 		below = append(append(below, made), deeper...) // depth first
 	}
 
 	t["children"] = children
-	t[belowKey] = below
+	t[descendantsKey] = below
 	return t
 }
 
 // addCrossReferences adds the values that depend on all instances: it sets the imports of the instance t, and lists t
 // under each of its types.
-func (g *gatherer) link(t mustache.Tree) {
+func (g *valueBuilder) addCrossReferences(t mustache.Tree) {
 	imports := []mustache.Tree{}
 	if s := g.status[mustache.Show(t["path"])]; s != nil {
 		for _, held := range s.Imports {
-			i := mustache.Tree{"component": held.Prefix, "instance": "", "variables": variables(held.Vars)}
+			i := mustache.Tree{"component": held.Prefix, "instance": "", "variables": variableValues(held.Vars)}
 			if from := g.byPath[held.Path]; from != nil && held.App == g.app.Name {
 				i["instance"] = from
 			}
@@ -158,7 +160,7 @@ func (g *gatherer) link(t mustache.Tree) {
 
 // typeNames returns the names of a component, of the components that it extends, of its facets, and of the facets that
 // they extend.
-func (g *gatherer) types(c *model.Component) []any {
+func (g *valueBuilder) typeNames(c *model.Component) []any {
 	var names []string
 	for _, super := range g.app.Graph.Supers(c) {
 		names = append(names, super.Name)
@@ -181,7 +183,7 @@ func (g *gatherer) types(c *model.Component) []any {
 	return list
 }
 
-func variables(vars []model.Variable) []mustache.Tree {
+func variableValues(vars []model.Variable) []mustache.Tree {
 	list := make([]mustache.Tree, len(vars))
 	for k, v := range vars {
 		list[k] = mustache.Tree{"name": v.Name, "value": v.Value.Text}
@@ -190,7 +192,7 @@ func variables(vars []model.Variable) []mustache.Tree {
 }
 
 // sortedPairs converts a map to a list of name and value pairs, sorted by name.
-func pairs(data map[string]string) []mustache.Tree {
+func sortedPairs(data map[string]string) []mustache.Tree {
 	list := []mustache.Tree{}
 	for name, value := range data {
 		list = append(list, mustache.Tree{"name": name, "value": value})

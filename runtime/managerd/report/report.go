@@ -13,12 +13,12 @@ import (
 
 // directivePattern matches the directives of a template, such as {{! roboconf-output: PATH }} and {{! roboconf-escape:
 // html }}.
-var comment = regexp.MustCompile(`\{\{!\s*roboconf-(output|escape):\s*(.*?)\s*\}\}`)
+var directivePattern = regexp.MustCompile(`\{\{!\s*roboconf-(output|escape):\s*(.*?)\s*\}\}`)
 
 // Directives returns the directives of a template by name: output, escape.
 func Directives(template string) map[string]string {
 	all := map[string]string{}
-	for _, found := range comment.FindAllStringSubmatch(template, -1) {
+	for _, found := range directivePattern.FindAllStringSubmatch(template, -1) {
 		all[found[1]] = found[2]
 	}
 	return all
@@ -27,9 +27,14 @@ func Directives(template string) map[string]string {
 // Fill renders a template for an application. The warnings name selectors that can never match. An error means that the
 // template is invalid (MG-84).
 func Fill(template string, app App) (text string, warnings []string, err error) {
-	f := filler{root: gather(app)}
+	f := renderer{root: templateValues(app)}
 	l := mustache.Language{Blocks: map[string]mustache.Block{
-		"each": each, "if": when, "unless": unless, "with": with, "is-key": isKey, "all": f.all,
+		"each":   eachBlock,
+		"if":     ifBlock,
+		"unless": unlessBlock,
+		"with":   withBlock,
+		"is-key": isKeyBlock,
+		"all":    f.allBlock,
 	}}
 	switch escape := Directives(template)["escape"]; escape {
 	case "html":
@@ -44,16 +49,16 @@ func Fill(template string, app App) (text string, warnings []string, err error) 
 }
 
 // renderer holds the state of one call to Fill.
-type filler struct {
+type renderer struct {
 	root     mustache.Tree
 	warnings []string
 }
 
 // eachBlock implements {{#each}}: it renders the section for each item of a list.
-func each(s mustache.Section) error {
+func eachBlock(s mustache.Section) error {
 	switch list := s.Find(s.Argument).(type) {
 	case []mustache.Tree:
-		return repeat(s, list)
+		return renderForEach(s, list)
 
 	case []any:
 		for _, item := range list {
@@ -72,7 +77,7 @@ func each(s mustache.Section) error {
 
 // renderForEach renders a section for each item, with variables for the item's position in the list. For an empty list,
 // it renders the else part.
-func repeat(s mustache.Section, list []mustache.Tree) error {
+func renderForEach(s mustache.Section, list []mustache.Tree) error {
 	if len(list) == 0 {
 		return s.Otherwise()
 	}
@@ -97,21 +102,21 @@ func repeat(s mustache.Section, list []mustache.Tree) error {
 	return nil
 }
 
-func when(s mustache.Section) error {
+func ifBlock(s mustache.Section) error {
 	if mustache.Empty(s.Find(s.Argument)) {
 		return s.Otherwise()
 	}
 	return s.Inside()
 }
 
-func unless(s mustache.Section) error {
+func unlessBlock(s mustache.Section) error {
 	if mustache.Empty(s.Find(s.Argument)) {
 		return s.Inside()
 	}
 	return s.Otherwise()
 }
 
-func with(s mustache.Section) error {
+func withBlock(s mustache.Section) error {
 	value := s.Find(s.Argument)
 	if mustache.Empty(value) {
 		return s.Otherwise()
@@ -121,8 +126,8 @@ func with(s mustache.Section) error {
 
 // isKeyBlock implements {{#is-key}}: it writes the value of the current variable if the variable has the given name.
 // The content of the section is ignored.
-func isKey(s mustache.Section) error {
-	if wanted, _ := unquote(s.Argument); mustache.Show(s.Find("name")) == wanted {
+func isKeyBlock(s mustache.Section) error {
+	if wanted, _ := cutWord(s.Argument); mustache.Show(s.Find("name")) == wanted {
 		s.Write(mustache.Show(s.Find("value")))
 	}
 	return nil
@@ -130,9 +135,9 @@ func isKey(s mustache.Section) error {
 
 // allBlock renders a section for each instance that matches a selector, as in {{#all VM/Tomcat* installer="script"}}.
 // Inside an instance, only its descendants are considered.
-func (f *filler) all(s mustache.Section) error {
-	selector, installer := arguments(s.Argument)
-	among, inside := s.Find(belowKey).([]mustache.Tree)
+func (f *renderer) allBlock(s mustache.Section) error {
+	selector, installer := parseAllArguments(s.Argument)
+	among, inside := s.Find(descendantsKey).([]mustache.Tree)
 	if !inside {
 		among, _ = f.root["instances"].([]mustache.Tree)
 	}
@@ -150,19 +155,19 @@ func (f *filler) all(s mustache.Section) error {
 		}
 	}
 
-	return repeat(s, found)
+	return renderForEach(s, found)
 }
 
 // parseAllArguments parses the arguments of {{#all}}: a selector, which may be quoted, and an optional installer.
-func arguments(text string) (selector, installer string) {
+func parseAllArguments(text string) (selector, installer string) {
 	const word = "installer="
 	for text = strings.TrimSpace(text); text != ""; text = strings.TrimSpace(text) {
 		var value string
 		if rest, ok := strings.CutPrefix(text, word); ok {
-			installer, text = unquote(rest)
+			installer, text = cutWord(rest)
 			continue
 		}
-		value, text = unquote(text)
+		value, text = cutWord(text)
 		selector += value
 	}
 
@@ -170,7 +175,7 @@ func arguments(text string) (selector, installer string) {
 }
 
 // cutWord splits off the first word of text: either a quoted string, or everything up to the next space.
-func unquote(text string) (value, rest string) {
+func cutWord(text string) (value, rest string) {
 	if text != "" && (text[0] == '"' || text[0] == '\'') {
 		if value, rest, closed := strings.Cut(text[1:], text[:1]); closed {
 			return value, rest

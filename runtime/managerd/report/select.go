@@ -56,7 +56,7 @@ func (s selector) match(i mustache.Tree) bool {
 // match compares the path from right to left: the instance, then its ancestors.
 func (a alternative) match(i mustache.Tree) bool {
 	for k := len(a.types) - 1; k >= 0; k-- {
-		if i == nil || !isOf(i, a.types[k]) {
+		if i == nil || !hasType(i, a.types[k]) {
 			return false
 		}
 		i, _ = i["parent"].(mustache.Tree)
@@ -66,12 +66,12 @@ func (a alternative) match(i mustache.Tree) bool {
 
 // hasType reports whether one of an instance's types matches pattern. The types are its component, the components that
 // this extends, and its facets. A star in the pattern matches any characters.
-func isOf(i mustache.Tree, pattern string) bool {
+func hasType(i mustache.Tree, pattern string) bool {
 	types, _ := i["types"].([]any)
 	for _, t := range types {
 		if name := mustache.Show(t); name == pattern {
 			return true
-		} else if is, err := path.Match(escaper.Replace(pattern), name); err == nil && is {
+		} else if is, err := path.Match(patternEscaper.Replace(pattern), name); err == nil && is {
 			return true
 		}
 	}
@@ -80,4 +80,4 @@ func isOf(i mustache.Tree, pattern string) bool {
 }
 
 // patternEscaper escapes all special characters of path.Match except the star.
-var escaper = strings.NewReplacer(`\`, `\\`, `?`, `\?`, `[`, `\[`)
+var patternEscaper = strings.NewReplacer(`\`, `\\`, `?`, `\?`, `[`, `\[`)

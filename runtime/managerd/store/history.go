@@ -40,7 +40,7 @@ type Query struct {
 	Limit           int       // maximum number of records; 100 when zero
 }
 
-func (q Query) takes(r Record) bool {
+func (q Query) matches(r Record) bool {
 	switch {
 	case q.App != "" && q.App != r.App,
 		q.Kind != "" && q.Kind != r.Kind,
@@ -71,7 +71,7 @@ func (s *Store) addHistory(tx *bbolt.Tx, steps []Step, count int) (int, error) {
 				return count, err
 			}
 
-			if err := bucket.Put(number(seq), data); err != nil {
+			if err := bucket.Put(encodeNumber(seq), data); err != nil {
 				return count, err
 			}
 
@@ -79,14 +79,14 @@ func (s *Store) addHistory(tx *bbolt.Tx, steps []Step, count int) (int, error) {
 		}
 	}
 
-	slack := s.o.History / 20 // records are deleted in batches, not one for each new record
-	if count <= s.o.History+slack {
+	slack := s.options.History / 20 // records are deleted in batches, not one for each new record
+	if count <= s.options.History+slack {
 		return count, nil
 	}
 
 	var old [][]byte
 	cursor := bucket.Cursor()
-	for key, _ := cursor.First(); key != nil && count-len(old) > s.o.History; key, _ = cursor.Next() {
+	for key, _ := cursor.First(); key != nil && count-len(old) > s.options.History; key, _ = cursor.Next() {
 		old = append(old, append([]byte(nil), key...))
 	}
 
@@ -104,7 +104,7 @@ func (s *Store) Note(records ...Record) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	count := s.records
+	count := s.recordCount
 	err := s.db.Update(func(tx *bbolt.Tx) error {
 		var err error
 		count, err = s.addHistory(tx, []Step{{History: records}}, count)
@@ -114,7 +114,7 @@ func (s *Store) Note(records ...Record) error {
 		return i18n.Errorf("write the history: %w", err)
 	}
 
-	s.records = count
+	s.recordCount = count
 	return nil
 }
 
@@ -129,7 +129,7 @@ func (s *Store) History(q Query) ([]Record, error) {
 		cursor := tx.Bucket(historyBucket).Cursor()
 		key, value := cursor.Last()
 		if q.Before > 0 {
-			if at, _ := cursor.Seek(number(q.Before)); at != nil {
+			if at, _ := cursor.Seek(encodeNumber(q.Before)); at != nil {
 				key, value = cursor.Prev()
 			} else { // Seek moved the cursor past the end
 				key, value = cursor.Last()
@@ -148,7 +148,7 @@ func (s *Store) History(q Query) ([]Record, error) {
 
 			r.Seq = binary.BigEndian.Uint64(key)
 
-			if q.takes(r) {
+			if q.matches(r) {
 				list = append(list, r)
 			}
 		}

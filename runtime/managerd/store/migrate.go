@@ -42,10 +42,10 @@ func (s *Store) migrate(steps []migration) error {
 		return i18n.Errorf("%w: its format is %d, this version reads up to %d; use the version that wrote it",
 			ErrNewer, found, latest)
 	case found > 0:
-		if err := s.backup(fmt.Sprintf("format-%d", found)); err != nil {
+		if err := s.createBackup(fmt.Sprintf("format-%d", found)); err != nil {
 			return err
 		}
-		s.o.Log.Info("converting the store", "from", found, "to", latest)
+		s.options.Log.Info("converting the store", "from", found, "to", latest)
 	}
 
 	return s.db.Update(func(tx *bbolt.Tx) error {
@@ -61,12 +61,12 @@ func (s *Store) migrate(steps []migration) error {
 			}
 		}
 
-		return tx.Bucket(metaBucket).Put(formatKey, number(latest))
+		return tx.Bucket(metaBucket).Put(formatKey, encodeNumber(latest))
 	})
 }
 
 // createBackup copies the database file within its folder. reason becomes part of the name of the copy.
-func (s *Store) backup(reason string) error {
+func (s *Store) createBackup(reason string) error {
 	name := fmt.Sprintf("%s.%s.%s", fileName, reason, time.Now().UTC().Format("20060102T150405.000000000"))
 	err := s.db.View(func(tx *bbolt.Tx) error { return tx.CopyFile(filepath.Join(s.dir, name), 0o600) })
 	if err != nil {
@@ -74,6 +74,6 @@ func (s *Store) backup(reason string) error {
 		return i18n.Errorf("create a backup of the store: %w", err)
 	}
 
-	s.o.Log.Info("created a backup of the store", "file", name)
+	s.options.Log.Info("created a backup of the store", "file", name)
 	return nil
 }

@@ -38,7 +38,7 @@ func Readable(m *manager.Manager, app string) []File {
 
 	dir := "applications/" + app
 
-	descriptor := properties([][2]string{
+	descriptor := formatProperties([][2]string{
 		{"application-name", app},
 		{"application-description", about.Description},
 		{"template-name", about.Template.Name},
@@ -52,8 +52,8 @@ func Readable(m *manager.Manager, app string) []File {
 
 	return []File{
 		{dir + "/descriptor/application.properties", descriptor},
-		{dir + "/descriptor/application-bindings.properties", properties(bound)},
-		{dir + "/instances/current.instances", instances(m, app)},
+		{dir + "/descriptor/application-bindings.properties", formatProperties(bound)},
+		{dir + "/instances/current.instances", formatInstances(m, app)},
 	}
 }
 
@@ -64,7 +64,7 @@ func ReadableTargets(m *manager.Manager, public func(manager.Target) map[string]
 	associations := map[string][][2]string{}
 	add := func(name, version string, list []manager.Association) {
 		for _, a := range list {
-			associations[a.Target] = append(associations[a.Target], [2]string{key(name, version, a.Element), ""})
+			associations[a.Target] = append(associations[a.Target], [2]string{elementKey(name, version, a.Element), ""})
 		}
 	}
 
@@ -86,11 +86,11 @@ func ReadableTargets(m *manager.Manager, public func(manager.Target) map[string]
 				name = h.Template.Name
 				version = h.Template.Version
 			}
-			hints = append(hints, [2]string{key(name, version, ""), ""})
+			hints = append(hints, [2]string{elementKey(name, version, ""), ""})
 		}
 
 		for _, u := range m.Users(t.ID) {
-			usage = append(usage, [2]string{key(u.App, "", u.Path), t.ID})
+			usage = append(usage, [2]string{elementKey(u.App, "", u.Path), t.ID})
 		}
 
 		creator := ""
@@ -101,10 +101,10 @@ func ReadableTargets(m *manager.Manager, public func(manager.Target) map[string]
 		dir := "targets/" + t.ID + "/"
 		files = append(
 			files,
-			File{dir + "target.properties", definition(t, public(t))},
-			File{dir + "associations.properties", properties(associations[t.ID])},
-			File{dir + "hints.properties", properties(hints)},
-			File{dir + "usage.properties", properties(usage)},
+			File{dir + "target.properties", targetDefinition(t, public(t))},
+			File{dir + "associations.properties", formatProperties(associations[t.ID])},
+			File{dir + "hints.properties", formatProperties(hints)},
+			File{dir + "usage.properties", formatProperties(usage)},
 			File{dir + "created.from", []byte(creator)},
 		)
 	}
@@ -113,7 +113,7 @@ func ReadableTargets(m *manager.Manager, public func(manager.Target) map[string]
 }
 
 // elementKey returns the properties key of an association, a hint or a usage.
-func key(name, version, element string) string {
+func elementKey(name, version, element string) string {
 	orNull := func(s string) string {
 		if s == "" {
 			return "null"
@@ -125,7 +125,7 @@ func key(name, version, element string) string {
 
 // targetDefinition returns the original text of a target. If that text is unknown or contains secrets, it returns the
 // public properties instead.
-func definition(t manager.Target, shown map[string]string) []byte {
+func targetDefinition(t manager.Target, shown map[string]string) []byte {
 	if t.Text != "" && maps.Equal(t.Properties, shown) {
 		return []byte(t.Text)
 	}
@@ -135,11 +135,11 @@ func definition(t manager.Target, shown map[string]string) []byte {
 		pairs = append(pairs, [2]string{k, shown[k]})
 	}
 
-	return properties(pairs)
+	return formatProperties(pairs)
 }
 
 // formatProperties formats key and value pairs as Java properties.
-func properties(pairs [][2]string) []byte {
+func formatProperties(pairs [][2]string) []byte {
 	var b bytes.Buffer
 	for _, p := range pairs {
 		b.WriteString(javaprops.Encode(p[0], p[1], ""))
@@ -149,7 +149,7 @@ func properties(pairs [][2]string) []byte {
 
 // formatInstances returns the content of instances/current.instances: the instances and their run-time data, in the
 // instance language.
-func instances(m *manager.Manager, app string) []byte {
+func formatInstances(m *manager.Manager, app string) []byte {
 	states := map[string]manager.Status{}
 	for _, s := range m.Statuses(app) {
 		states[s.Path] = s
@@ -159,18 +159,20 @@ func instances(m *manager.Manager, app string) []byte {
 	b.WriteString("# Written by the manager for users. Changes have no effect: the data is in " + fileName + ".\n")
 	for _, root := range m.Instances(app) {
 		b.WriteByte('\n')
-		block(&b, app, root, "", 0, states)
+		writeInstance(&b, app, root, "", 0, states)
 	}
 
 	return b.Bytes()
 }
 
 // writeInstance writes an instance and its descendants in the instance language.
-func block(b *bytes.Buffer, app string, i *model.Instance, above string, depth int, states map[string]manager.Status) {
+func writeInstance(
+	b *bytes.Buffer, app string, i *model.Instance, parentPath string, depth int, states map[string]manager.Status,
+) {
 	tabs := strings.Repeat("\t", depth)
-	at := above + "/" + i.Name
+	at := parentPath + "/" + i.Name
 	line := func(name, value string) {
-		if !carries(value) {
+		if !isExpressible(value) {
 			fmt.Fprintf(b, "%s\t# %s: see %s, this language cannot express its value\n", tabs, name, fileName)
 			return
 		}
@@ -185,7 +187,7 @@ func block(b *bytes.Buffer, app string, i *model.Instance, above string, depth i
 	}
 
 	for _, o := range i.Overrides {
-		line(o.Name, quoted(o.Value))
+		line(o.Name, quoteIfNeeded(o.Value))
 	}
 
 	for _, k := range slices.Sorted(maps.Keys(i.Data)) {
@@ -203,7 +205,7 @@ func block(b *bytes.Buffer, app string, i *model.Instance, above string, depth i
 
 	for _, c := range i.Children {
 		b.WriteByte('\n')
-		block(b, app, c, at, depth+1, states)
+		writeInstance(b, app, c, at, depth+1, states)
 	}
 
 	fmt.Fprintf(b, "%s}\n", tabs)
@@ -211,10 +213,10 @@ func block(b *bytes.Buffer, app string, i *model.Instance, above string, depth i
 
 // isExpressible reports whether the instance language can express a value. In that language, a value ends at a
 // semicolon, a comment or the end of the line.
-func carries(value string) bool { return !strings.ContainsAny(value, "\r\n;#{}\x00") }
+func isExpressible(value string) bool { return !strings.ContainsAny(value, "\r\n;#{}\x00") }
 
 // quoteIfNeeded adds quotes to a value that would otherwise change when it is parsed (DSL-63, DSL-64).
-func quoted(value string) string {
+func quoteIfNeeded(value string) string {
 	if value != strings.TrimSpace(value) || (len(value) >= 2 && value[0] == '"' && value[len(value)-1] == '"') {
 		return `"` + value + `"`
 	}
@@ -226,7 +228,7 @@ func quoted(value string) string {
 func runtimeData(app string, depth int, s manager.Status) string {
 	var pairs []string
 	add := func(key, value string) {
-		if value != "" && carries(value) && !strings.Contains(value, ",") {
+		if value != "" && isExpressible(value) && !strings.Contains(value, ",") {
 			pairs = append(pairs, key+" = "+value)
 		}
 	}
@@ -257,15 +259,15 @@ func runtimeData(app string, depth int, s manager.Status) string {
 // that have no data. The caller should batch frequent changes.
 func (s *Store) Export(files []File) error {
 	for _, f := range files {
-		if err := s.export(f); err != nil {
+		if err := s.exportFile(f); err != nil {
 			return i18n.Errorf("export %s: %w", f.Name, err)
 		}
 	}
 	return nil
 }
 
-func (s *Store) export(f File) error {
-	name, err := s.exported(f.Name)
+func (s *Store) exportFile(f File) error {
+	name, err := s.exportPath(f.Name)
 	if err != nil {
 		return err
 	}
@@ -289,7 +291,7 @@ func (s *Store) export(f File) error {
 }
 
 // exportPath returns the path of an exported file, or an error if the file is outside of the export folders.
-func (s *Store) exported(name string) (string, error) {
+func (s *Store) exportPath(name string) (string, error) {
 	if !filepath.IsLocal(filepath.FromSlash(name)) || path.Clean(name) != name ||
 		(!strings.HasPrefix(name, "applications/") && !strings.HasPrefix(name, "targets/")) {
 		return "", i18n.Errorf("%q is not a name for an export", name)
@@ -300,7 +302,7 @@ func (s *Store) exported(name string) (string, error) {
 // Unexport deletes the exported files of a removed application or target. name is "applications/" or "targets/",
 // followed by its name.
 func (s *Store) Unexport(name string) error {
-	dir, err := s.exported(name)
+	dir, err := s.exportPath(name)
 	if err == nil {
 		err = os.RemoveAll(dir)
 	}

@@ -70,29 +70,29 @@ var (
 )
 
 const (
-	fileName   = "state.db"
-	holderName = "state.holder" // identifies the process that uses the store, for error messages
-	lockWait   = 200 * time.Millisecond
+	fileName       = "state.db"
+	lockHolderFile = "state.holder" // identifies the process that uses the store, for error messages
+	lockTimeout    = 200 * time.Millisecond
 )
 
 // Store is an open store. Its methods may be called from any goroutine.
 type Store struct {
-	dir string
-	o   Options
-	db  *bbolt.DB
+	dir     string
+	options Options
+	db      *bbolt.DB
 
-	mu      sync.Mutex // held while steps are numbered and written
-	last    uint64     // number of the last step
-	pending int64      // bytes of events since the snapshot
-	records int        // number of history records
+	mu           sync.Mutex // held while steps are numbered and written
+	lastStep     uint64     // number of the last step
+	pendingBytes int64      // bytes of events since the snapshot
+	recordCount  int        // number of history records
 }
 
 // Open opens the store in a folder, and creates the folder if necessary. If another process uses the store, the error
 // wraps ErrLocked and names that process. After ErrNewer and ErrDamaged, the store is unchanged (MG-3, MG-52). An older
 // format is converted after a backup.
-func Open(dir string, o Options) (*Store, error) { return open(dir, o, migrations()) }
+func Open(dir string, o Options) (*Store, error) { return openWithMigrations(dir, o, migrations()) }
 
-func open(dir string, o Options, steps []migration) (*Store, error) {
+func openWithMigrations(dir string, o Options, steps []migration) (*Store, error) {
 	if o.History <= 0 {
 		o.History = 100_000
 	}
@@ -107,13 +107,13 @@ func open(dir string, o Options, steps []migration) (*Store, error) {
 		return nil, i18n.Errorf("open the store: %w", err)
 	}
 
-	s := &Store{dir: dir, o: o}
+	s := &Store{dir: dir, options: o}
 
 	file := filepath.Join(dir, fileName)
 	db, err := openFile(file)
 	if errors.Is(err, berrors.ErrTimeout) {
 		return nil, i18n.Errorf("open the store %s: %w: %s; stop it first, or use another folder",
-			dir, ErrLocked, s.holder())
+			dir, ErrLocked, s.describeLockHolder())
 	}
 
 	if err != nil {
@@ -122,13 +122,13 @@ func open(dir string, o Options, steps []migration) (*Store, error) {
 
 	s.db = db
 
-	if err := s.prepare(steps); err != nil {
+	if err := s.initialize(steps); err != nil {
 		_ = db.Close() // the first error is more useful
 		return nil, i18n.Errorf("open the store %s: %w", file, err)
 	}
 
 	holder := fmt.Sprintf("%d\n%s\n", os.Getpid(), time.Now().UTC().Format(time.RFC3339))
-	if err := atomicfile.Write(filepath.Join(dir, holderName), []byte(holder), 0o600); err != nil {
+	if err := atomicfile.Write(filepath.Join(dir, lockHolderFile), []byte(holder), 0o600); err != nil {
 		_ = db.Close()
 		return nil, i18n.Errorf("open the store: %w", err)
 	}
@@ -143,15 +143,15 @@ func openFile(file string) (*bbolt.DB, error) {
 	}
 
 	return bbolt.Open(file, 0o600, &bbolt.Options{
-		Timeout:        lockWait,
+		Timeout:        lockTimeout,
 		NoFreelistSync: true,
 		FreelistType:   bbolt.FreelistMapType,
 	})
 }
 
 // describeLockHolder describes the process that uses the store, for error messages.
-func (s *Store) holder() string {
-	data, err := os.ReadFile(filepath.Join(s.dir, holderName))
+func (s *Store) describeLockHolder() string {
+	data, err := os.ReadFile(filepath.Join(s.dir, lockHolderFile))
 	pid, since, _ := strings.Cut(strings.TrimSpace(string(data)), "\n")
 	if _, number := strconv.Atoi(pid); err != nil || number != nil {
 		return "an unknown process"
@@ -161,31 +161,31 @@ func (s *Store) holder() string {
 }
 
 // initialize creates the buckets, converts an older format, and counts the stored events and records.
-func (s *Store) prepare(steps []migration) error {
+func (s *Store) initialize(steps []migration) error {
 	if err := s.migrate(steps); err != nil {
 		return err
 	}
 
 	return s.db.View(func(tx *bbolt.Tx) error {
 		events := tx.Bucket(eventBucket)
-		s.last = events.Sequence()
-		if key, _ := events.Cursor().Last(); key != nil && binary.BigEndian.Uint64(key) != s.last {
-			return damaged("its last event is missing")
+		s.lastStep = events.Sequence()
+		if key, _ := events.Cursor().Last(); key != nil && binary.BigEndian.Uint64(key) != s.lastStep {
+			return damagedError("its last event is missing")
 		}
 
 		err := events.ForEach(func(_, value []byte) error {
-			s.pending += int64(len(value))
+			s.pendingBytes += int64(len(value))
 			return nil
 		})
 
-		s.records = tx.Bucket(historyBucket).Stats().KeyN
+		s.recordCount = tx.Bucket(historyBucket).Stats().KeyN
 		return err
 	})
 }
 
 // Close closes the store, so that another process can use it.
 func (s *Store) Close() error {
-	_ = os.Remove(filepath.Join(s.dir, holderName)) // an error has no effect, because the lock is on the database
+	_ = os.Remove(filepath.Join(s.dir, lockHolderFile)) // an error has no effect, because the lock is on the database
 	if err := s.db.Close(); err != nil {
 		return i18n.Errorf("close the store: %w", err)
 	}
@@ -208,7 +208,7 @@ func (s *Store) Size() (size int64, err error) {
 		info, err := os.Stat(filepath.Join(s.dir, fileName))
 		size = tx.Size()
 		if err == nil && info.Size() < size {
-			err = damaged("its file is cut")
+			err = damagedError("its file is cut")
 		}
 
 		return err
@@ -230,24 +230,24 @@ func (s *Store) Append(steps []Step) error {
 		if err != nil {
 			return i18n.Errorf("append to the store: %w", err)
 		}
-		values[i] = frame(step.At, data)
+		values[i] = encodeFrame(step.At, data)
 		size += int64(len(values[i]))
 	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	records := s.records
+	records := s.recordCount
 	err := s.db.Update(func(tx *bbolt.Tx) error {
 		bucket := tx.Bucket(eventBucket)
 		bucket.FillPercent = 1 // keys are ascending, so pages can be filled completely
 		for i, value := range values {
-			if err := bucket.Put(number(s.last+uint64(i)+1), value); err != nil {
+			if err := bucket.Put(encodeNumber(s.lastStep+uint64(i)+1), value); err != nil {
 				return err
 			}
 		}
 
-		if err := bucket.SetSequence(s.last + uint64(len(steps))); err != nil {
+		if err := bucket.SetSequence(s.lastStep + uint64(len(steps))); err != nil {
 			return err
 		}
 
@@ -259,18 +259,18 @@ func (s *Store) Append(steps []Step) error {
 		return i18n.Errorf("append to the store: %w", err)
 	}
 
-	s.last += uint64(len(steps))
-	s.pending += size
-	s.records = records
+	s.lastStep += uint64(len(steps))
+	s.pendingBytes += size
+	s.recordCount = records
 
 	return nil
 }
 
 // encodeNumber encodes n in big-endian order, so that keys sort by their number.
-func number(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
+func encodeNumber(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
 // encodeFrame encodes an event as its checksum, its time and its data.
-func frame(at time.Time, data []byte) []byte {
+func encodeFrame(at time.Time, data []byte) []byte {
 	b := make([]byte, 16, 16+len(data))
 	binary.BigEndian.PutUint64(b[4:], uint64(at.Unix()))
 	binary.BigEndian.PutUint32(b[12:], uint32(at.Nanosecond()))
@@ -281,7 +281,7 @@ func frame(at time.Time, data []byte) []byte {
 }
 
 // decodeFrame is the inverse of encodeFrame. It verifies the checksum and decodes the event.
-func unframe(b []byte) (Step, error) {
+func decodeFrame(b []byte) (Step, error) {
 	if len(b) < 16 || crc32.ChecksumIEEE(b[4:]) != binary.BigEndian.Uint32(b) {
 		return Step{}, i18n.Errorf("its checksum is wrong")
 	}
@@ -296,7 +296,7 @@ func unframe(b []byte) (Step, error) {
 func (s *Store) Load() (l *Loaded, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = i18n.Errorf("load the store %s: %w", s.dir, damaged("%v", r))
+			err = i18n.Errorf("load the store %s: %w", s.dir, damagedError("%v", r))
 			l = nil
 		}
 	}()
@@ -314,7 +314,7 @@ func (s *Store) Load() (l *Loaded, err error) {
 		}
 
 		return tx.Bucket(eventBucket).ForEach(func(key, value []byte) error {
-			step, err := unframe(value)
+			step, err := decodeFrame(value)
 			n := binary.BigEndian.Uint64(key)
 			if next != 0 && next != n {
 				err = i18n.Errorf("event %d is missing before it", next)
@@ -341,7 +341,7 @@ func (s *Store) Load() (l *Loaded, err error) {
 	l.Damaged = append(l.Damaged, l.Journal.Damaged()...)
 
 	if lost {
-		if err := s.backup("damaged"); err != nil {
+		if err := s.createBackup("damaged"); err != nil {
 			return nil, err
 		}
 	}
@@ -352,7 +352,7 @@ func (s *Store) Load() (l *Loaded, err error) {
 func readJournal(data []byte) (*manager.Journal, error) {
 	j, err := manager.DecodeJournal(data)
 	if err != nil && !errors.Is(err, ErrNewer) {
-		err = damaged("%w", err)
+		err = damagedError("%w", err)
 	}
 	return j, err
 }
@@ -362,14 +362,14 @@ func readJournal(data []byte) (*manager.Journal, error) {
 func (s *Store) Mark() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.last
+	return s.lastStep
 }
 
 // Due reports whether it is time for a new snapshot.
 func (s *Store) Due() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.pending >= s.o.CompactAfter
+	return s.pendingBytes >= s.options.CompactAfter
 }
 
 // Compact replaces the snapshot with a journal, and deletes the steps up to mark, which the journal must include.
@@ -388,27 +388,27 @@ func (s *Store) Compact(j *manager.Journal, mark uint64) error {
 		if err := tx.Bucket(metaBucket).Put(journalKey, data); err != nil {
 			return err
 		}
-		left, err = keepAfter(tx, mark)
+		left, err = deleteEventsUpTo(tx, mark)
 		return err
 	})
 	if err != nil {
 		return i18n.Errorf("compact the store: %w", err)
 	}
 
-	s.pending = left
+	s.pendingBytes = left
 	return nil
 }
 
 // deleteEventsUpTo deletes the events up to and including mark, and returns the size of the remaining events. It copies
 // the few remaining events to a new bucket, which is faster than deleting many.
-func keepAfter(tx *bbolt.Tx, mark uint64) (int64, error) {
+func deleteEventsUpTo(tx *bbolt.Tx, mark uint64) (int64, error) {
 	old := tx.Bucket(eventBucket)
 	last := old.Sequence()
 
 	type entry struct{ key, value []byte }
 	var rest []entry
 	cursor := old.Cursor()
-	for key, value := cursor.Seek(number(mark + 1)); key != nil; key, value = cursor.Next() {
+	for key, value := cursor.Seek(encodeNumber(mark + 1)); key != nil; key, value = cursor.Next() {
 		rest = append(rest, entry{append([]byte(nil), key...), append([]byte(nil), value...)})
 	}
 

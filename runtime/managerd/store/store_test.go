@@ -139,18 +139,19 @@ func TestFormats(t *testing.T) {
 	_ = s.Close()
 
 	fails := []migration{func(tx *bbolt.Tx) error {
-		if err := tx.Bucket(eventBucket).Delete(number(1)); err != nil {
+		if err := tx.Bucket(eventBucket).Delete(encodeNumber(1)); err != nil {
 			return err
 		}
 		return errors.New("no")
 	}}
 
-	if _, err := open(dir, Options{}, fails); err == nil || !strings.Contains(err.Error(), "from format 1 to 2: no") {
+	if _, err := openWithMigrations(dir, Options{}, fails); err == nil ||
+		!strings.Contains(err.Error(), "from format 1 to 2: no") {
 		t.Errorf("MG-52: %v", err)
 	}
 
-	works := []migration{func(tx *bbolt.Tx) error { return tx.Bucket(eventBucket).Delete(number(1)) }}
-	s, err := open(dir, Options{}, works)
+	works := []migration{func(tx *bbolt.Tx) error { return tx.Bucket(eventBucket).Delete(encodeNumber(1)) }}
+	s, err := openWithMigrations(dir, Options{}, works)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -202,9 +203,9 @@ func TestDamage(t *testing.T) {
 			return err
 		}
 
-		event := append([]byte(nil), tx.Bucket(eventBucket).Get(number(3))...)
+		event := append([]byte(nil), tx.Bucket(eventBucket).Get(encodeNumber(3))...)
 		event[len(event)-1] ^= 1
-		return tx.Bucket(eventBucket).Put(number(3), event)
+		return tx.Bucket(eventBucket).Put(encodeNumber(3), event)
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -560,11 +561,11 @@ func FuzzUnframe(f *testing.F) {
 		f.Fatal(err)
 	}
 
-	f.Add(frame(noon, data))
+	f.Add(encodeFrame(noon, data))
 	f.Add([]byte{})
 
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if step, err := unframe(b); err == nil && step.Event == nil {
+		if step, err := decodeFrame(b); err == nil && step.Event == nil {
 			t.Error("nothing was read")
 		}
 	})

@@ -30,10 +30,10 @@ const (
 // Unpack writes the content of a zip archive into a new folder (MG-14). It rejects entries outside of the folder,
 // absolute names, links, too many entries and too many bytes. After an error, the caller must remove the folder.
 func Unpack(archive *zip.Reader, dir string) error {
-	return unpack(archive, dir, MaxEntries, MaxUnpacked)
+	return unpackWithLimits(archive, dir, MaxEntries, MaxUnpacked)
 }
 
-func unpack(archive *zip.Reader, dir string, entries int, bytes int64) error {
+func unpackWithLimits(archive *zip.Reader, dir string, entries int, bytes int64) error {
 	if len(archive.File) > entries {
 		return i18n.Errorf("the archive has %d entries, more than %d", len(archive.File), entries)
 	}
@@ -68,7 +68,7 @@ func unpack(archive *zip.Reader, dir string, entries int, bytes int64) error {
 			continue
 		}
 
-		n, err := extract(root, f, name, bytes)
+		n, err := extractFile(root, f, name, bytes)
 		if err != nil {
 			return err
 		}
@@ -88,7 +88,7 @@ func mkdirAll(root *os.Root, name string) error {
 
 // extractFile writes one entry of an archive, and fails if it has more than remaining bytes. It counts the bytes that
 // it writes, because the size in the header may be wrong.
-func extract(root *os.Root, f *zip.File, name string, left int64) (n int64, err error) {
+func extractFile(root *os.Root, f *zip.File, name string, remaining int64) (n int64, err error) {
 	if dir := path.Dir(name); dir != "." {
 		if err := mkdirAll(root, dir); err != nil {
 			return 0, err
@@ -112,11 +112,11 @@ func extract(root *os.Root, f *zip.File, name string, left int64) (n int64, err 
 	}
 	defer func() { err = errors.Join(err, out.Close()) }()
 
-	n, err = io.Copy(out, io.LimitReader(in, left+1))
+	n, err = io.Copy(out, io.LimitReader(in, remaining+1))
 	switch {
 	case err != nil:
 		return n, i18n.Errorf("unpack %s: %w", f.Name, err)
-	case n > left:
+	case n > remaining:
 		return n, i18n.Errorf("the archive holds more than %d MiB unpacked", MaxUnpacked>>20)
 	}
 

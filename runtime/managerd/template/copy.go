@@ -22,7 +22,7 @@ import (
 
 // mavenProjectFile is the file of a Maven project, whose values the descriptor of the project's model may refer to
 // (MOD-11).
-const projectFile = "pom.xml"
+const mavenProjectFile = "pom.xml"
 
 // Output is the folder of an application in which its commands write files. It does not count as part of the
 // application.
@@ -32,7 +32,7 @@ const Output = recipe.Output
 // also copies the project's pom.xml. Unchanged files are hard-linked to the previous copy, so that a save only writes
 // one file.
 func copyApplication(ctx context.Context, source string, loaded *load.Result, to, previous string) error {
-	err := copyOnly(ctx, filepath.Join(source, filepath.FromSlash(loaded.Base)), to, previous, loaded.Stored())
+	err := copySelected(ctx, filepath.Join(source, filepath.FromSlash(loaded.Base)), to, previous, loaded.Stored())
 	if err == nil {
 		err = sources.Store(ctx, source, loaded, to, previous)
 	}
@@ -41,7 +41,7 @@ func copyApplication(ctx context.Context, source string, loaded *load.Result, to
 		return err
 	}
 
-	text, _, err := textfile.ReadFile(filepath.Join(source, projectFile))
+	text, _, err := textfile.ReadFile(filepath.Join(source, mavenProjectFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -49,7 +49,7 @@ func copyApplication(ctx context.Context, source string, loaded *load.Result, to
 		return err
 	}
 
-	return atomicfile.Write(filepath.Join(to, projectFile), []byte(text), 0o644)
+	return atomicfile.Write(filepath.Join(to, mavenProjectFile), []byte(text), 0o644)
 }
 
 // Copy copies an application. It omits the Output folder, the files of version control, editors and operating systems,
@@ -59,7 +59,7 @@ func Copy(ctx context.Context, from, to string) error {
 	if loaded.SharesFolder() {
 		return copyApplication(ctx, from, loaded, to, "")
 	}
-	return copyOnly(ctx, from, to, "", func(string, bool) bool { return true })
+	return copySelected(ctx, from, to, "", func(string, bool) bool { return true })
 }
 
 // CopyModel is like Copy, but only copies the folders of the model, the source folders of recipes, and the files and
@@ -75,9 +75,9 @@ func CopyModel(ctx context.Context, from, to string, more ...string) error {
 
 	plain := loaded.PlainSources()
 	stored := loaded.Stored()
-	err := copyOnly(ctx, from, to, "", func(name string, folder bool) bool {
+	err := copySelected(ctx, from, to, "", func(name string, folder bool) bool {
 		for _, dir := range plain {
-			if inSource(path.Join(loaded.Base, dir), name) {
+			if overlapsSource(path.Join(loaded.Base, dir), name) {
 				return true
 			}
 		}
@@ -85,12 +85,12 @@ func CopyModel(ctx context.Context, from, to string, more ...string) error {
 		within := func(other string) bool {
 			above := strings.HasPrefix(other, name+"/")
 			below := strings.HasPrefix(name, other+"/")
-			return name == other || above || (below && !hidden(other, name))
+			return name == other || above || (below && !isHidden(other, name))
 		}
 
 		inner, inModel := strings.CutPrefix(name, loaded.Base+"/")
 		ofProject := (inModel || loaded.Base == "") && !stored(inner, folder)
-		return name == recipe.IgnoreFile || name == projectFile ||
+		return name == recipe.IgnoreFile || name == mavenProjectFile ||
 			(!ofProject && slices.ContainsFunc(folders, within)) || slices.ContainsFunc(more, within)
 	})
 	if err != nil {
@@ -101,7 +101,7 @@ func CopyModel(ctx context.Context, from, to string, more ...string) error {
 }
 
 // overlapsSource reports whether name is the source folder dir, is inside it, or is one of its parents.
-func inSource(dir, name string) bool {
+func overlapsSource(dir, name string) bool {
 	if top, _, _ := strings.Cut(name, "/"); dir == "." {
 		return !load.OutsideSource(top)
 	}
@@ -109,14 +109,14 @@ func inSource(dir, name string) bool {
 }
 
 // isHidden reports whether name, which is below folder, starts with a dot and is not part of a recipe's folder.
-func hidden(folder, name string) bool {
+func isHidden(folder, name string) bool {
 	inRecipe := path.Base(folder) == "graph" && path.Dir(name) != folder
 	return !inRecipe && strings.HasPrefix(path.Base(name), ".")
 }
 
 // copySelected copies the files and folders for which wanted returns true. It does not descend into unwanted folders.
 // Files that are unchanged in the folder previous are hard-linked.
-func copyOnly(ctx context.Context, from, to, previous string, wanted func(name string, folder bool) bool) error {
+func copySelected(ctx context.Context, from, to, previous string, wanted func(name string, folder bool) bool) error {
 	source := os.DirFS(from)
 	rules, err := recipe.ReadIgnore(source)
 	if err != nil {
@@ -130,7 +130,7 @@ func copyOnly(ctx context.Context, from, to, previous string, wanted func(name s
 	defer root.Close()
 
 	entries := 0
-	left := int64(MaxUnpacked)
+	remaining := int64(MaxUnpacked)
 	return rules.Walk(source, func(name string, d fs.DirEntry, err error) error {
 		if err = errors.Join(err, ctx.Err()); err != nil {
 			return err
@@ -158,38 +158,38 @@ func copyOnly(ctx context.Context, from, to, previous string, wanted func(name s
 			return i18n.Errorf("%s is not a regular file: remove it", name)
 		}
 
-		n, shared := shareFile(source, name, previous, to, left)
+		n, shared := linkUnchanged(source, name, previous, to, remaining)
 		if !shared {
-			n, err = copyFile(source, name, root, left)
+			n, err = copyFile(source, name, root, remaining)
 		}
 
-		left -= n
+		remaining -= n
 		return err
 	})
 }
 
 // linkUnchanged hard-links a file from the previous copy, which never changes, if it is equal to the file in source. It
 // returns the file's size, and whether it was linked.
-func shareFile(source fs.FS, name, previous, to string, left int64) (n int64, shared bool) {
+func linkUnchanged(source fs.FS, name, previous, to string, remaining int64) (n int64, shared bool) {
 	if previous == "" {
 		return 0, false
 	}
 
-	old, err := digest(os.DirFS(previous), name, name)
-	if info, _ := fs.Stat(source, name); err != nil || info == nil || info.Size() != old.Size || old.Size > left {
+	old, err := describeFile(os.DirFS(previous), name, name)
+	if info, _ := fs.Stat(source, name); err != nil || info == nil || info.Size() != old.Size || old.Size > remaining {
 		return 0, false
 	}
 
-	now, err := digest(source, name, name)
+	now, err := describeFile(source, name, name)
 	equal := err == nil && now.SHA256 == old.SHA256 && now.Mode == old.Mode
 	return old.Size, equal && os.Link(filepath.Join(previous, name), filepath.Join(to, name)) == nil
 }
 
-var errHuge = i18n.Errorf("it has more than %d MiB; leave out what the application does not need (.rbcignore)",
+var errTooLarge = i18n.Errorf("it has more than %d MiB; leave out what the application does not need (.rbcignore)",
 	MaxUnpacked>>20)
 
 // copyFile copies one file into root and syncs it. It fails if the file has more than remaining bytes.
-func copyFile(source fs.FS, name string, root *os.Root, left int64) (n int64, err error) {
+func copyFile(source fs.FS, name string, root *os.Root, remaining int64) (n int64, err error) {
 	in, err := source.Open(name)
 	if err != nil {
 		return 0, err
@@ -200,8 +200,8 @@ func copyFile(source fs.FS, name string, root *os.Root, left int64) (n int64, er
 	if err != nil {
 		return 0, err
 	}
-	if info.Size() > left {
-		return 0, errHuge
+	if info.Size() > remaining {
+		return 0, errTooLarge
 	}
 
 	mode := fs.FileMode(0o644)
@@ -215,9 +215,9 @@ func copyFile(source fs.FS, name string, root *os.Root, left int64) (n int64, er
 	}
 	defer func() { err = errors.Join(err, out.Close()) }()
 
-	n, err = io.Copy(out, io.LimitReader(in, left+1))
-	if err == nil && n > left { // the file has grown
-		err = errHuge
+	n, err = io.Copy(out, io.LimitReader(in, remaining+1))
+	if err == nil && n > remaining { // the file has grown
+		err = errTooLarge
 	}
 	if err == nil {
 		err = out.Sync() // the manager's journal still refers to the template after a power failure

@@ -13,22 +13,22 @@ const FlaskDebugFlag = "flask --debug"
 const DjangoDebugLine = "DEBUG = True"
 
 var (
-	debugLine     = regexp.MustCompile(`(?m)^[ \t]*DEBUG *= *(\w*)`)
-	debugVariable = regexp.MustCompile(`^(((FLASK|QUART|DJANGO|APP|WP|WORDPRESS)_)?DEBUG=(?i:1|true|yes|on)|` +
+	debugLinePattern     = regexp.MustCompile(`(?m)^[ \t]*DEBUG *= *(\w*)`)
+	debugVariablePattern = regexp.MustCompile(`^(((FLASK|QUART|DJANGO|APP|WP|WORDPRESS)_)?DEBUG=(?i:1|true|yes|on)|` +
 		`((FLASK|NODE|RAILS|RACK|APP|MIX)_ENV|(ASPNETCORE|DOTNET)_ENVIRONMENT)=(?i:dev|development|local))$`)
-	debugCommand = regexp.MustCompile(`\bflask ([^;&|]* )?--debug(ger)?\b`)
+	debugCommandPattern = regexp.MustCompile(`\bflask ([^;&|]* )?--debug(ger)?\b`)
 )
 
 // DebugSettings returns the settings that put a program into development mode: matching items of env, which have the
 // form NAME=VALUE, and FlaskDebugFlag if the command has it.
 func DebugSettings(env, command []string) (found []string) {
 	for _, item := range env {
-		if debugVariable.MatchString(item) {
+		if debugVariablePattern.MatchString(item) {
 			found = append(found, item)
 		}
 	}
 
-	if debugCommand.MatchString(strings.Join(command, " ")) {
+	if debugCommandPattern.MatchString(strings.Join(command, " ")) {
 		found = append(found, FlaskDebugFlag)
 	}
 
@@ -41,7 +41,7 @@ func DebugSource(project fs.FS) []string {
 		names, _ := fs.Glob(project, pattern) // the pattern is valid
 		for _, name := range names {
 			text, _ := fs.ReadFile(project, name) // the build reports an unreadable file
-			if all := debugLine.FindAllSubmatch(text, -1); len(all) == 1 && string(all[0][1]) == "True" {
+			if all := debugLinePattern.FindAllSubmatch(text, -1); len(all) == 1 && string(all[0][1]) == "True" {
 				return []string{DjangoDebugLine}
 			}
 		}

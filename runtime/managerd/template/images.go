@@ -108,7 +108,7 @@ func (t *Template) WithImages(l Lock) *Template {
 	inTarget := map[string]bool{}
 	for _, c := range g.Components() {
 		if held := imagesOn(g, c); g.IsMachine(c) && len(held) == 1 && l.Components[held[0]].Properties != nil {
-			with.addToTarget(t.Targets, c.Name, t.machineOf(l, held[0]))
+			with.addToTarget(t.Targets, c.Name, t.imageMachineProperties(l, held[0]))
 			inTarget[c.Name] = true
 		}
 	}
@@ -123,7 +123,7 @@ func (t *Template) WithImages(l Lock) *Template {
 		for _, i := range model.Walk(root.Children) {
 			if t.Images[i.Component] != nil {
 				inherited := InheritedTarget(g, t.Targets, root.Component).Properties()
-				machine.Data = merged(machine.Data, inherited, t.machineOf(l, i.Component))
+				machine.Data = mergeProperties(machine.Data, inherited, t.imageMachineProperties(l, i.Component))
 				app.Instances[k] = &machine
 			}
 		}
@@ -145,7 +145,7 @@ func imagesOn(g *model.Graph, machine *model.Component) (names []string) {
 // addToTarget adds properties to the DockerTarget of a component; see editTarget.
 func (t *Template) addToTarget(written []Target, component string, properties map[string]string) {
 	t.editTarget(written, component, func(own map[string]string) map[string]string {
-		return merged(own, nil, properties)
+		return mergeProperties(own, nil, properties)
 	})
 }
 
@@ -177,7 +177,7 @@ func (t *Template) editTarget(written []Target, component string, edit func(map[
 
 // mergeProperties returns the properties of a machine, combined with the properties of an image. The image's lists of
 // ports, volumes and aliases are appended to the machine's lists or, if the machine has none, to the inherited lists.
-func merged(machine, inherited, ofImage map[string]string) map[string]string {
+func mergeProperties(machine, inherited, ofImage map[string]string) map[string]string {
 	all := map[string]string{}
 	maps.Copy(all, model.WithDockerNames(machine))
 	for key, value := range ofImage {

@@ -18,7 +18,7 @@ func (t *Template) WithMachines(changes map[string]map[string]string) *Template 
 	app.Instances = slices.Clone(app.Instances)
 
 	changed := func(own, change map[string]string) map[string]string {
-		all := merged(own, nil, nil)
+		all := mergeProperties(own, nil, nil)
 		maps.Copy(all, change)
 		return all
 	}

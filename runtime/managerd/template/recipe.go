@@ -28,7 +28,7 @@ type Recipe struct {
 	Files     []message.File
 	Sources   []string // the path in the application of each of Files; "" for a generated file
 
-	made map[string]func(io.Writer) error // write the content of the generated files, by name
+	generators map[string]func(io.Writer) error // write the content of the generated files, by name
 }
 
 // Open returns the content of Files[i].
@@ -38,23 +38,23 @@ func (r *Recipe) Open(fsys fs.FS, i int) (io.ReadCloser, error) {
 	}
 
 	in, out := io.Pipe()
-	go func() { out.CloseWithError(r.made[r.Files[i].Name](out)) }() // returns when in is closed
+	go func() { out.CloseWithError(r.generators[r.Files[i].Name](out)) }() // returns when in is closed
 	return in, nil
 }
 
 // recipeFile is a file of a recipe, together with where its content comes from.
-type source struct {
+type recipeFile struct {
 	message.File
-	at    string
-	write func(io.Writer) error // only for a file without a path
-	git   bool                  // the file is part of a source that git selects
+	path    string
+	write   func(io.Writer) error // only for a file without a path
+	fromGit bool                  // the file is part of a source that git selects
 }
 
 // generatedFile returns a recipe file with the given content.
-func madeFile(name string, content []byte) source {
+func generatedFile(name string, content []byte) recipeFile {
 	sum := sha256.Sum256(content)
 	file := message.File{Name: name, SHA256: hex.EncodeToString(sum[:]), Size: int64(len(content)), Mode: "0644"}
-	return source{File: file, write: func(w io.Writer) error {
+	return recipeFile{File: file, write: func(w io.Writer) error {
 		_, err := w.Write(content)
 		return err
 	}}
@@ -62,7 +62,7 @@ func madeFile(name string, content []byte) source {
 
 // recipeFolderOf returns the recipe folder of a component. If the component has none, the folder of the component that
 // it extends is used, and so on (PL-10). The result is "" if there is no such folder.
-func folderOf(fsys fs.FS, g *model.Graph, c *model.Component) string {
+func recipeFolderOf(fsys fs.FS, g *model.Graph, c *model.Component) string {
 	for _, s := range g.Supers(c) {
 		dir := path.Join("graph", s.Name)
 		if info, err := fs.Stat(fsys, dir); err == nil && info.IsDir() {
@@ -75,11 +75,11 @@ func folderOf(fsys fs.FS, g *model.Graph, c *model.Component) string {
 // Recipes returns the recipe files of all components, sorted by component. Machines only have probe files. An error
 // names a file that cannot be sent: a link, an invalid name, or too much data.
 func Recipes(fsys fs.FS, loaded *load.Result) ([]Recipe, error) {
-	return recipesWith(fsys, loaded, nil)
+	return recipesWithGitSources(fsys, loaded, nil)
 }
 
 // recipesWithGitSources is like Recipes, and also takes the result of readGitSources.
-func recipesWith(fsys fs.FS, loaded *load.Result, parts map[string][]source) ([]Recipe, error) {
+func recipesWithGitSources(fsys fs.FS, loaded *load.Result, parts map[string][]recipeFile) ([]Recipe, error) {
 	rules, err := recipe.ReadIgnore(fsys)
 	if err != nil {
 		return nil, err
@@ -87,12 +87,12 @@ func recipesWith(fsys fs.FS, loaded *load.Result, parts map[string][]source) ([]
 
 	var list []Recipe
 	g := loaded.App.Graph
-	folders := folders{fsys, rules, map[string][]source{}, parts}
+	folders := folderCache{fsys, rules, map[string][]recipeFile{}, parts}
 	for _, c := range g.Components() {
-		var files []source
+		var files []recipeFile
 		if o := loaded.Overlays[c.Name]; o != nil {
-			files, err = folders.overlay(o)
-		} else if dir := folderOf(fsys, g, c); dir != "" && !g.IsMachine(c) {
+			files, err = folders.overlayFiles(o)
+		} else if dir := recipeFolderOf(fsys, g, c); dir != "" && !g.IsMachine(c) {
 			files, err = folders.files(dir)
 		}
 
@@ -100,15 +100,15 @@ func recipesWith(fsys fs.FS, loaded *load.Result, parts map[string][]source) ([]
 			return nil, i18n.Errorf("read the recipe of %s: %w", c.Name, err)
 		}
 
-		probes, err := probesOf(fsys, c.Name)
+		probes, err := probeFiles(fsys, c.Name)
 		if err != nil {
 			return nil, i18n.Errorf("read the probes of %s: %w", c.Name, err)
 		}
 
 		files = append(files, probes...)
 		if len(files) > 0 {
-			slices.SortFunc(files, func(x, y source) int { return strings.Compare(x.Name, y.Name) })
-			if err := withinLimits(files); err != nil {
+			slices.SortFunc(files, func(x, y recipeFile) int { return strings.Compare(x.Name, y.Name) })
+			if err := checkRecipeFiles(files); err != nil {
 				return nil, i18n.Errorf("read the recipe of %s: %w", c.Name, err)
 			}
 			list = append(list, recipeOf(c.Name, files))
@@ -119,13 +119,13 @@ func recipesWith(fsys fs.FS, loaded *load.Result, parts map[string][]source) ([]
 	return list, nil
 }
 
-func recipeOf(component string, files []source) Recipe {
-	r := Recipe{Component: component, made: map[string]func(io.Writer) error{}}
+func recipeOf(component string, files []recipeFile) Recipe {
+	r := Recipe{Component: component, generators: map[string]func(io.Writer) error{}}
 	for _, f := range files {
 		r.Files = append(r.Files, f.File)
-		r.Sources = append(r.Sources, f.at)
-		if f.at == "" {
-			r.made[f.Name] = f.write
+		r.Sources = append(r.Sources, f.path)
+		if f.path == "" {
+			r.generators[f.Name] = f.write
 		}
 	}
 
@@ -135,16 +135,16 @@ func recipeOf(component string, files []source) Recipe {
 // probeFiles returns the probe files of a component, which are named exactly like the component. The properties file
 // only counts if the measures file exists (PL-12). The last file is generated and contains the parsed checks, because
 // agents have no parser.
-func probesOf(fsys fs.FS, component string) (list []source, err error) {
+func probeFiles(fsys fs.FS, component string) (list []recipeFile, err error) {
 	var texts [2]string
 	for i, name := range []string{component + ".measures", component + ".measures.properties"} {
-		file, err := digest(fsys, "probes/"+name, name)
+		file, err := describeFile(fsys, "probes/"+name, name)
 		if errors.Is(err, fs.ErrNotExist) {
 			break
 		}
 
 		if err == nil {
-			texts[i], _, err = textfile.Read(fsys, file.at)
+			texts[i], _, err = textfile.Read(fsys, file.path)
 		}
 
 		if err != nil {
@@ -165,11 +165,11 @@ func probesOf(fsys fs.FS, component string) (list []source, err error) {
 	}
 
 	checks, err := json.Marshal(measure.ForAgents(probe.Parse(component, texts[0], values).Checks()))
-	return append(list, madeFile(component+message.ParsedProbes, checks)), err
+	return append(list, generatedFile(component+message.ParsedProbes, checks)), err
 }
 
 // describeFolder returns the descriptions of all files below a folder, with names relative to the folder (PL-11).
-func digestAll(fsys fs.FS, dir string, rules recipe.Ignore) ([]source, error) {
+func describeFolder(fsys fs.FS, dir string, rules recipe.Ignore) ([]recipeFile, error) {
 	var names []string
 	var size int64
 	err := fs.WalkDir(fsys, dir, func(name string, d fs.DirEntry, err error) error {
@@ -196,9 +196,9 @@ func digestAll(fsys fs.FS, dir string, rules recipe.Ignore) ([]source, error) {
 		return nil, err
 	}
 
-	var list []source
+	var list []recipeFile
 	for _, name := range names {
-		file, err := digest(fsys, name, strings.TrimPrefix(name, dir+"/"))
+		file, err := describeFile(fsys, name, strings.TrimPrefix(name, dir+"/"))
 		if err != nil {
 			return nil, err
 		}
@@ -210,33 +210,33 @@ func digestAll(fsys fs.FS, dir string, rules recipe.Ignore) ([]source, error) {
 
 // describeFile returns the metadata and the checksum of the file name. recipeName is its name in the recipe. It rejects
 // files that cannot be sent.
-func digest(fsys fs.FS, name, as string) (source, error) {
+func describeFile(fsys fs.FS, name, recipeName string) (recipeFile, error) {
 	info, err := fs.Lstat(fsys, name)
 	if err != nil {
-		return source{}, err
+		return recipeFile{}, err
 	}
 
 	switch {
 	case info.Mode()&fs.ModeSymlink != 0:
-		return source{}, i18n.Errorf("%s is a symbolic link: recipes must not contain links; copy the file instead",
+		return recipeFile{}, i18n.Errorf("%s is a symbolic link: recipes must not contain links; copy the file instead",
 			name)
 	case !info.Mode().IsRegular():
-		return source{}, i18n.Errorf("%s is not a regular file: remove it from the recipe", name)
-	case !recipe.ValidName(as):
-		return source{}, i18n.Errorf("%q cannot be sent: names have at most %d bytes, "+
+		return recipeFile{}, i18n.Errorf("%s is not a regular file: remove it from the recipe", name)
+	case !recipe.ValidName(recipeName):
+		return recipeFile{}, i18n.Errorf("%q cannot be sent: names have at most %d bytes, "+
 			"without control characters or backslashes; rename it", name, recipe.MaxNameLength)
 	}
 
 	f, err := fsys.Open(name)
 	if err != nil {
-		return source{}, err
+		return recipeFile{}, err
 	}
 	defer f.Close()
 
 	h := sha256.New()
 	size, err := io.Copy(h, f)
 	if err != nil {
-		return source{}, i18n.Errorf("read %s: %w", name, err)
+		return recipeFile{}, i18n.Errorf("read %s: %w", name, err)
 	}
 
 	mode := "0644"
@@ -244,17 +244,17 @@ func digest(fsys fs.FS, name, as string) (source, error) {
 		mode = "0755"
 	}
 
-	return source{
-		File: message.File{Name: as, SHA256: hex.EncodeToString(h.Sum(nil)), Size: size, Mode: mode},
-		at:   name,
+	return recipeFile{
+		File: message.File{Name: recipeName, SHA256: hex.EncodeToString(h.Sum(nil)), Size: size, Mode: mode},
+		path: name,
 	}, nil
 }
 
 // checkRecipeFiles returns an error if the sorted files of a recipe have a duplicate name or exceed the limits.
-func withinLimits(files []source) error {
+func checkRecipeFiles(files []recipeFile) error {
 	var size int64
 	for i, f := range files {
-		if !f.git { // a git source has its own limits
+		if !f.fromGit { // a git source has its own limits
 			size += f.Size
 		}
 

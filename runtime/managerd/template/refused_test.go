@@ -158,14 +158,14 @@ func TestHugeRecipeIsRefusedUnread(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if _, err := digestAll(unreadable{os.DirFS(dir)}, ".", recipe.Ignore{}); err == nil ||
+	if _, err := describeFolder(unreadable{os.DirFS(dir)}, ".", recipe.Ignore{}); err == nil ||
 		errors.Is(err, fs.ErrPermission) {
 		t.Errorf("reading it: %v", err)
 	}
 
 	stored := t.TempDir()
 	err := Copy(t.Context(), dir, stored)
-	if copied, _ := os.ReadDir(stored); !errors.Is(err, errHuge) || len(copied) > 0 {
+	if copied, _ := os.ReadDir(stored); !errors.Is(err, errTooLarge) || len(copied) > 0 {
 		t.Errorf("copying it: %v, and %v is written", err, copied)
 	}
 }

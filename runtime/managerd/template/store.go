@@ -109,7 +109,7 @@ type Store struct {
 }
 
 // tempPrefix starts the names of the folders that are being loaded or deleted.
-const unfinished = ".new-"
+const tempPrefix = ".new-"
 
 // Open reads the templates in a folder, and creates the folder if it is missing. An invalid template is listed as
 // damaged, and its files are not changed (MG-53). If two templates have the same identity, the first one is used.
@@ -127,12 +127,12 @@ func Open(dir string) (*Store, error) {
 	for _, e := range entries {
 		path := filepath.Join(dir, e.Name())
 		switch {
-		case strings.HasPrefix(e.Name(), unfinished): // left by a crash during loading; it was never visible
+		case strings.HasPrefix(e.Name(), tempPrefix): // left by a crash during loading; it was never visible
 			if err := os.RemoveAll(path); err != nil {
 				return nil, i18n.Errorf("clear %s: %w", path, err)
 			}
 		case e.IsDir():
-			t := restore(path)
+			t := readStored(path)
 			if s.all[t.ID] == nil {
 				s.all[t.ID] = t
 			}
@@ -143,8 +143,8 @@ func Open(dir string) (*Store, error) {
 }
 
 // readStored reads a stored template. If that fails, it returns a template with Damaged set.
-func restore(dir string) *Template {
-	t, err := read(dir, damages)
+func readStored(dir string) *Template {
+	t, err := checkAndRead(dir, breaksStoredTemplate)
 	if err != nil {
 		name, version, _ := strings.Cut(filepath.Base(dir), " - ")
 		return &Template{ID: ID{name, version}, Dir: dir, Damaged: err}
@@ -153,27 +153,27 @@ func restore(dir string) *Template {
 }
 
 // Read checks an application and reads it, without storing it. Anything that prevents a deployment is an error.
-func Read(dir string) (*Template, error) { return read(dir, check.Blocks) }
+func Read(dir string) (*Template, error) { return checkAndRead(dir, check.Blocks) }
 
 // breaksStoredTemplate reports whether a finding makes a stored template unusable. The checks that are specific to this
 // tool do not count, because they get stricter with new versions, and must not take away the template of a running
 // application.
-func damages(p diag.Problem) bool { return check.Blocks(p) && !p.Code.Ours() }
+func breaksStoredTemplate(p diag.Problem) bool { return check.Blocks(p) && !p.Code.Ours() }
 
 // checkAndRead checks the application in dir and reads it. It returns *Refused if isFatal is true for any finding, or
 // if the application is incomplete.
-func read(dir string, refuses func(diag.Problem) bool) (*Template, error) {
+func checkAndRead(dir string, isFatal func(diag.Problem) bool) (*Template, error) {
 	fsys := os.DirFS(dir)
 	result, problems := check.Dir(fsys, load.Options{})
-	if slices.ContainsFunc(problems, refuses) || !result.HasGraph || result.Recipe {
+	if slices.ContainsFunc(problems, isFatal) || !result.HasGraph || result.Recipe {
 		return nil, &Refused{Dir: dir, Problems: problems}
 	}
 
-	return readFrom(dir, fsys, result, problems)
+	return buildTemplate(dir, fsys, result, problems)
 }
 
 // buildTemplate builds a template from a loaded application, and reads its targets and recipes.
-func readFrom(dir string, fsys fs.FS, result *load.Result, problems []diag.Problem) (*Template, error) {
+func buildTemplate(dir string, fsys fs.FS, result *load.Result, problems []diag.Problem) (*Template, error) {
 	d := result.App.Descriptor
 	t := &Template{ID: ID{d.Name, d.Version}, Dir: dir, App: result.App, Images: result.Images, Findings: problems}
 	if !model.IsAppName(d.Name) || strings.ContainsAny(d.Version, "/\\\x00") || strings.HasPrefix(d.Name, ".") {
@@ -189,12 +189,12 @@ func readFrom(dir string, fsys fs.FS, result *load.Result, problems []diag.Probl
 	t.GitSources = result.GitSources()
 	t.Sources = sourcesOf(result)
 
-	parts, err := partsOf(dir, result)
+	parts, err := readGitSources(dir, result)
 	if err == nil {
 		fsys, err = load.Model(fsys)
 	}
 	if err == nil {
-		t.Recipes, err = recipesWith(fsys, result, parts)
+		t.Recipes, err = recipesWithGitSources(fsys, result, parts)
 	}
 
 	if err != nil {
@@ -266,11 +266,11 @@ func (s *Store) Load(ctx context.Context, source string, o Loading) (*Template, 
 	}
 
 	id := ID{result.App.Descriptor.Name, result.App.Descriptor.Version}
-	if err := s.check(source, id, result.App, o.Replace); err != nil {
+	if err := s.checkCanLoad(source, id, result.App, o.Replace); err != nil {
 		return nil, err
 	}
 
-	copied, err := os.MkdirTemp(s.dir, unfinished)
+	copied, err := os.MkdirTemp(s.dir, tempPrefix)
 	if err != nil {
 		return nil, i18n.Errorf("load %s: %w", source, err)
 	}
@@ -285,12 +285,12 @@ func (s *Store) Load(ctx context.Context, source string, o Loading) (*Template, 
 		return nil, i18n.Errorf("load %s: %w", source, err)
 	}
 
-	return s.put(t, copied, o)
+	return s.install(t, copied, o)
 }
 
 // checkCanLoad returns an error if an application cannot become a template, because its identity or its exports prefix
 // is taken, or because it is inside the store.
-func (s *Store) check(source string, id ID, app *model.Application, replace bool) error {
+func (s *Store) checkCanLoad(source string, id ID, app *model.Application, replace bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -316,7 +316,7 @@ func (s *Store) check(source string, id ID, app *model.Application, replace bool
 }
 
 // install calls o.Keep, moves the copy of a template to its final folder, and makes the template visible.
-func (s *Store) put(t *Template, copied string, o Loading) (*Template, error) {
+func (s *Store) install(t *Template, copied string, o Loading) (*Template, error) {
 	if o.Keep != nil {
 		if err := o.Keep(t); err != nil {
 			return nil, i18n.Errorf("load %s: %w", t.ID, err)
@@ -354,15 +354,15 @@ func (s *Store) LoadArchive(ctx context.Context, file string, o Loading) (*Templ
 		return nil, i18n.Errorf("unpack %s: %w", file, err)
 	}
 
-	if err := sources.Confined(topOf(dir)); err != nil {
+	if err := sources.Confined(unwrapFolder(dir)); err != nil {
 		return nil, i18n.Errorf("load %s: %w", file, err)
 	}
 
-	return s.Load(ctx, topOf(dir), o)
+	return s.Load(ctx, unwrapFolder(dir), o)
 }
 
 // unwrapFolder returns the first folder, from dir downwards, whose content is not just a single folder.
-func topOf(dir string) string {
+func unwrapFolder(dir string) string {
 	for {
 		entries, err := os.ReadDir(dir)
 		if err != nil || len(entries) != 1 || !entries[0].IsDir() {
@@ -387,7 +387,7 @@ func (s *Store) Delete(id ID) error {
 		return nil
 	}
 
-	gone := filepath.Join(s.dir, unfinished+"gone")
+	gone := filepath.Join(s.dir, tempPrefix+"gone")
 	if err := os.Rename(t.Dir, gone); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return i18n.Errorf("delete the template %s: %w", id, err)
 	}

@@ -131,18 +131,18 @@ func readTarget(fsys fs.FS, name string) (Target, error) {
 }
 
 // ParseTarget parses a target definition (TG-1). origin names the definition in error messages.
-func ParseTarget(what, text string) (Target, error) {
+func ParseTarget(origin, text string) (Target, error) {
 	file := properties.Parse(text)
 	id, ok := file.Find("id")
 	switch {
 	case !ok || id.Value == "":
-		return Target{}, i18n.Errorf("read %s: the target has no id; add a line such as \"id = my-machines\"", what)
+		return Target{}, i18n.Errorf("read %s: the target has no id; add a line such as \"id = my-machines\"", origin)
 	case !ValidID(id.Value):
 		return Target{}, i18n.Errorf("read %s: %q cannot be the id of a target: use at most 100 letters, digits, "+
-			"dots, dashes and underscores, beginning with a letter or a digit", what, id.Value)
+			"dots, dashes and underscores, beginning with a letter or a digit", origin, id.Value)
 	case file.Value("handler") == "":
 		return Target{}, i18n.Errorf("read %s: the target %s has no handler; add a line such as \"handler = local\"",
-			what, id.Value)
+			origin, id.Value)
 	}
 
 	return Target{ID: id.Value, Text: withoutKey(file, "id")}, nil

@@ -461,7 +461,7 @@ func TestArchivesThatAttack(t *testing.T) { // MG-14
 		{[]string{"1", "2", "3", "4", "5"}, "unpacked"},
 	} {
 		dir := t.TempDir()
-		err := unpack(archive(t, c.entries...), dir, 5, 4_500)
+		err := unpackWithLimits(archive(t, c.entries...), dir, 5, 4_500)
 		if (err == nil) != (c.want == "") || (err != nil && !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%q: %v, want %q", c.entries, err, c.want)
 		}
@@ -516,7 +516,7 @@ func FuzzUnpack(f *testing.F) {
 			t.Fatal(err)
 		}
 
-		_ = unpack(archive(t, one, two), dir, 5, 10_000)
+		_ = unpackWithLimits(archive(t, one, two), dir, 5, 10_000)
 
 		if got := names(t, above); len(got) != 1 {
 			t.Errorf("%q, %q: wrote outside: %v", one, two, got)

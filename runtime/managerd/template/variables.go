@@ -144,12 +144,12 @@ func (t *Template) withEnvFiles(l Lock) *Template {
 
 // withEnv returns a copy of the template in which each component also has the variables that valuesOf returns.
 // Variables that a component already has take precedence. withEnv modifies the maps that valuesOf returns.
-func (t *Template) withEnv(of func(component string) map[string]string) *Template {
+func (t *Template) withEnv(valuesOf func(component string) map[string]string) *Template {
 	g := t.App.Graph
 	policies := map[string]model.Policy{}
 	maps.Copy(policies, g.Policies())
 	for _, c := range g.Components() {
-		if values := of(c.Name); len(values) > 0 && !g.IsMachine(c) {
+		if values := valuesOf(c.Name); len(values) > 0 && !g.IsMachine(c) {
 			p := g.Policy(c.Name)
 			maps.Copy(values, p.Variables.Values())
 			p.Variables = model.NewEnv(values)
@@ -166,7 +166,7 @@ func (t *Template) withEnv(of func(component string) map[string]string) *Templat
 }
 
 // imageMachineProperties returns the properties of the machine that runs an image.
-func (t *Template) machineOf(l Lock, component string) map[string]string {
+func (t *Template) imageMachineProperties(l Lock, component string) map[string]string {
 	properties := maps.Clone(l.Components[component].Properties)
 	if env := t.App.Graph.Policy(component).Variables; env != "" && properties != nil {
 		properties[VariablesKey] = fmt.Sprintf("%.8x", sha256.Sum256([]byte(env)))
