@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/internal/config"
 )
 
-// TakeChanges gives an environment in a folder the keys of c, in place of its own. The file stays as it
-// is if it has them already.
+// TakeChanges replaces the exports, bindings, variables and disposable components in the file of an environment with
+// the ones in c. The file is not touched if it already has them, and is created if it does not exist.
 func TakeChanges(dir, name string, c Changes) error {
 	keys := map[string]string{}
 	own := Changes{}
@@ -36,7 +36,7 @@ func TakeChanges(dir, name string, c Changes) error {
 	return write(dir, config.Environments, name, keys)
 }
 
-// addTo is the inverse of changesIn.
+// addTo writes the changes into keys, as properties of an environment file. It is the inverse of changesIn.
 func (c Changes) addTo(keys map[string]string) {
 	if len(c.Disposable) > 0 {
 		keys[config.KeyDisposable] = strings.Join(c.Disposable, ", ")
@@ -58,7 +58,7 @@ func (c Changes) addTo(keys map[string]string) {
 	}
 }
 
-// Files returns the paths of the file of the environment and of those of its targets.
+// Files returns the paths of the environment's file and of its target files.
 func (e Environment) Files() []string {
 	list := []string{config.Path(config.Environments, e.Name)}
 	for _, name := range e.files {

@@ -1,7 +1,7 @@
-// Package environment reads where an application can be pushed to.
+// Package environment reads the definitions of the places to which an application can be pushed.
 //
-// The folder .roboconf/environments of an application has a file for each environment, such as staging.properties. It
-// names a target, which is a file in .roboconf/targets.
+// The folder .roboconf/environments of an application has one file for each environment, such as staging.properties.
+// That file names a target, which is a file in .roboconf/targets.
 package environment
 
 import (
@@ -28,43 +28,44 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Environment is a place where an application runs, besides this host.
+// Environment is a place where an application runs, other than the lab on this host.
 type Environment struct {
 	Name    string
-	Target  map[string]string // the properties of its targets, see target.For
-	Manager Host              // where its manager runs; the zero value for this host
-	// Server has the properties of the host or cloud that provides its one server; nil for none. Target then describes
-	// the containers there.
+	Target  map[string]string // the properties of the targets; see target.For
+	Manager Host              // where the manager runs; the zero value for this host
+	// Server has the properties of the host or cloud that provides the server of a one-server environment. Target then
+	// describes the containers on that server. Otherwise Server is nil.
 	Server map[string]string
-	// Programs is a folder with the programs for the host of the manager; "" for those of this host.
+	// Programs is a folder with the executables for the manager's host. If it is "", this host's executables are used.
 	Programs string
-	// Protected means that a command must not destroy the environment without a confirmation by its name.
+	// Protected means that a command must not destroy the environment unless the user confirms with its name.
 	Protected bool
 	Web       Web
-	files     map[string]string // names of the targets, by element
+	files     map[string]string // the names of the targets, by element
 	changes   Changes
 	mounts    string // see config.KeyMounts
-	invalid   error  // the severe findings of its files, see Open
+	invalid   error  // the severe findings of the files; see Open
 }
 
-// cloudPort is where a manager on another host serves machines of clouds.
+// cloudPort is the port on which a manager on another host serves cloud machines.
 const cloudPort = target.ManagerPort
 
-// podHandler is the handler whose manager runs beside its machines, unless the environment names a place or an address.
+// podHandler is the target handler whose manager runs next to its machines, unless the environment names a place or an
+// address for the manager.
 const podHandler = "kubernetes"
 
-// ErrNone reports that there is no such file.
+// ErrNone reports that the file of an environment does not exist.
 var ErrNone = i18n.Errorf("no such file")
 
-// Read reads an environment of the application in a folder, with its targets. The error has the severe findings of
-// their files.
+// Read reads an environment of the application in dir, together with its targets. The error includes the severe
+// findings of their files.
 func Read(dir, name string) (Environment, error) {
 	e, err := Open(dir, name)
 	return e, cmp.Or(err, e.invalid)
 }
 
-// Open is Read for commands that only need to find a deployment, such as status. A mistake in the files is an error
-// only if it leaves open where the manager is.
+// Open is like Read, for commands that only need to find a deployment, such as status. A mistake in the files is only
+// an error if it makes the manager's location unclear.
 func Open(dir, name string) (Environment, error) {
 	e := Environment{Name: name, Target: map[string]string{}}
 
@@ -113,7 +114,8 @@ func Open(dir, name string) (Environment, error) {
 		}
 	}
 
-	if e.Protected { // so the end of the protection is a change of the targets, which a push checks
+	// Removing the protection thereby changes the targets, which a push checks.
+	if e.Protected {
 		delete(e.Target, target.Expired)
 	}
 	if file.Map[targetkeys.OneServer] == "true" {
@@ -123,13 +125,14 @@ func Open(dir, name string) (Environment, error) {
 	return e, err
 }
 
-// CopiesMounts reports whether releases have a copy of the mounted files of the project.
+// CopiesMounts reports whether each release has its own copy of the project's mounted files.
 func (e Environment) CopiesMounts() bool {
 	handler, _ := targetkeys.Find(e.Target["handler"])
 	return strings.EqualFold(e.mounts, config.MountsCopy) && (handler.Name == "docker" || handler.IsCluster())
 }
 
-// readTargets adds the properties of the targets. expires is for those that have no time of their own.
+// readTargets adds the properties of the environment's targets to e.Target. expires is the default for targets that
+// have no expiry of their own.
 func (e Environment) readTargets(dir, expires string) (err error) {
 	fsys := os.DirFS(cmp.Or(dir, "."))
 	instances := sync.OnceValue(func() []*model.Instance { return load.Dir(fsys, load.Options{}, nil).App.Instances })
@@ -146,7 +149,8 @@ func (e Environment) readTargets(dir, expires string) (err error) {
 		}
 
 		if handler, ok := v.Map["handler"]; ok {
-			v.Map["handler"] = targetkeys.WithoutAlias(handler) // so another name is no change of the target
+			// Aliases are resolved, so that another name for the same handler does not count as a change of the target.
+			v.Map["handler"] = targetkeys.WithoutAlias(handler)
 		}
 
 		for element, used := range e.files {
@@ -163,7 +167,7 @@ func (e Environment) readTargets(dir, expires string) (err error) {
 type Changes struct {
 	Exports  map[string]string // values of variables, by names such as "/back/mysql.MySQL.port"
 	Bindings map[string]string // URLs of external services, by the paths of the bindings that they replace
-	Rollout  model.Script      // its own rollout file; without a name if it has none
+	Rollout  model.Script      // the environment's own rollout file; it has no name if there is none
 	// Disposable are the components whose data never matter.
 	Disposable []string
 	Variables  config.Variables
@@ -173,14 +177,14 @@ type Changes struct {
 // Rollback is the value of the key rollback, which says whether a failed release is undone automatically.
 type Rollback string
 
-// The values of Rollback. Environments from before that key have none.
+// These are the values of Rollback. It is unset in environments that are older than the key.
 const (
 	RollbackUnset Rollback = ""
 	RollbackOn    Rollback = "true"
 	RollbackOff   Rollback = "false"
 )
 
-// WithRollout returns an application with the rollout file of the environment, if there is one. app does not change.
+// WithRollout returns a copy of app that uses the environment's rollout file, or app itself if there is none.
 func (c Changes) WithRollout(app *model.Application) *model.Application {
 	if c.Rollout.Name == "" {
 		return app
@@ -191,7 +195,8 @@ func (c Changes) WithRollout(app *model.Application) *model.Application {
 	return &with
 }
 
-// ReadChanges returns the changes of an environment. One without a file has none. The lab, "", only has variables.
+// ReadChanges returns the changes of an environment. An environment without a file has none. For the lab, whose name is
+// "", there are only variables.
 func ReadChanges(dir, name string) (Changes, error) {
 	if name == "" {
 		lab, err := config.ReadLab(os.DirFS(cmp.Or(dir, ".")))
@@ -220,6 +225,7 @@ func ReadChanges(dir, name string) (Changes, error) {
 	return c, file.ErrOf(config.ExportPrefix, config.BindPrefix)
 }
 
+// changesIn extracts the changes from the file of an environment, except for the rollout file.
 func changesIn(file config.Environment) Changes {
 	c := Changes{Exports: map[string]string{}, Bindings: map[string]string{}}
 	c.Disposable = targetkeys.Items(file.Map[config.KeyDisposable])
@@ -237,8 +243,8 @@ func changesIn(file config.Environment) Changes {
 	return c
 }
 
-// Hand changes the files of an application for the manager on another host, where that manager is local. change changes
-// the properties of each target.
+// Hand writes the files of the environment and its targets into dir, in the form that the manager on another host
+// needs: there, the manager is local. change may modify the properties of each target before they are written.
 func (e Environment) Hand(dir string, change func(name string, keys map[string]string) error) error {
 	if e.invalid != nil {
 		return e.invalid
@@ -271,6 +277,7 @@ func (e Environment) Hand(dir string, change func(name string, keys map[string]s
 	return write(dir, config.Environments, e.Name, keys)
 }
 
+// writeProperties writes the file of an environment or a target, with sorted keys.
 func write(dir, folder, name string, keys map[string]string) error {
 	var text strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
@@ -288,7 +295,8 @@ func write(dir, folder, name string, keys map[string]string) error {
 // List returns the names of the environments of an application, sorted.
 func List(dir string) []string { return config.Names(os.DirFS(cmp.Or(dir, ".")), config.Environments) }
 
-// read reads the file of an environment.
+// readFile reads the file of an environment. If it does not exist, the error wraps ErrNone and lists the existing
+// environments.
 func read(dir, name string) (config.Environment, error) {
 	if name == "" || strings.ContainsAny(name, `/\`) || strings.HasPrefix(name, ".") {
 		return config.Environment{}, i18n.Errorf("find environment: %q is no name of a file", name)
@@ -310,7 +318,8 @@ func read(dir, name string) (config.Environment, error) {
 	return e, nil
 }
 
-// ElsewhereHint names the environments of a folder whose deployments this host does not know; "" if there are none.
+// ElsewhereHint returns a hint, for the end of an error message, that names the environments in dir whose manager runs
+// on another host. It returns "" if there are none.
 func ElsewhereHint(dir string) i18n.Text {
 	var flags []string
 	for _, name := range List(dir) {

@@ -5,7 +5,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Host is where a manager runs.
+// Host is the place where a manager runs: an SSH host, a pod, or a server in a cloud.
 type Host struct {
 	user, name, port string
 	pod, cloud       bool
@@ -15,18 +15,18 @@ type Host struct {
 // Login overrides the configuration of ssh for a host.
 type Login struct {
 	KeyFile    string // the private key
-	KnownHosts string // more files of known hosts, separated by commas
+	KnownHosts string // additional known_hosts files, separated by commas
 	HostKey    string // the public key that the host must have, or its fingerprint
-	AnyHost    bool   // the key of the host is not checked
+	AnyHost    bool   // the host's key is not checked
 }
 
 // InCloud reports whether the host is a machine whose address only its cloud knows.
 func (h Host) InCloud() bool { return h.cloud }
 
-// IsPod reports whether the manager runs in the cluster of its machines. It has no SSH server then.
+// IsPod reports whether the manager runs in the same cluster as its machines. It then has no SSH server.
 func (h Host) IsPod() bool { return h.pod }
 
-// ParseHost reads an address such as ssh://ops@10.0.0.5:2222.
+// ParseHost parses an address such as ssh://ops@10.0.0.5:2222.
 func ParseHost(address string) (Host, error) {
 	user, name, port, err := sshurl.Parse(address)
 	return Host{user: user, name: name, port: port}, err
@@ -35,7 +35,7 @@ func ParseHost(address string) (Host, error) {
 // Name returns the name or address of the host.
 func (h Host) Name() string { return h.name }
 
-// String returns the host for users: ops@10.0.0.5.
+// String returns the host as users write it, such as ops@10.0.0.5.
 func (h Host) String() string {
 	if h.user == "" {
 		return h.name
@@ -43,7 +43,7 @@ func (h Host) String() string {
 	return h.user + "@" + h.name
 }
 
-// Port returns the port of its SSH server; "" for the usual one.
+// Port returns the port of the host's SSH server, or "" for the default.
 func (h Host) Port() string { return h.port }
 
 // Words names the host for users.

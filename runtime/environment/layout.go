@@ -8,8 +8,8 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 )
 
-// PossibleServers returns an environment without one server as it would be with one: in its cloud, or on each of its
-// hosts. The results only serve to look for that server.
+// PossibleServers returns the one-server variants of an environment that is not one-server: one in its cloud, or one
+// for each of its hosts. The results are only meant for finding out whether such a server exists.
 func (e Environment) PossibleServers() (list []Environment) {
 	handler, known := targetkeys.Find(e.Target["handler"])
 	if !known || e.OneServer() {
@@ -27,13 +27,15 @@ func (e Environment) PossibleServers() (list []Environment) {
 	return list
 }
 
-// LineAdded says why an environment that is deployed with a machine each cannot become one server.
+// LineAdded returns the message for a user who has added one-server = true to an environment that is already deployed
+// with one server per machine.
 func LineAdded(name string) i18n.Text {
 	return i18n.Textf("%s is deployed without the line one-server = true, and its data would not move: remove that "+
 		"line. For one server, add another environment, or destroy this one before you add the line", name)
 }
 
-// PushCommand returns the command that deploys an application. Commands find the model of a project without its folder.
+// PushCommand returns the command line that deploys an application to an environment. It omits the model folder
+// "roboconf", because commands find the model from the project's folder.
 func PushCommand(dir, name string) string {
 	if filepath.Base(dir) == "roboconf" {
 		dir = filepath.Dir(dir)

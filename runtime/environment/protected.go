@@ -2,7 +2,7 @@ package environment
 
 import "github.com/roboconf/workbench/internal/config"
 
-// IsProtected reports whether an environment is protected, whatever mistakes its file has. A value that cannot be
+// IsProtected reports whether an environment is protected, even if its file has mistakes. A value that cannot be
 // understood counts as true.
 func IsProtected(dir, name string) bool {
 	file, err := read(dir, name)

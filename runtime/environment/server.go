@@ -12,14 +12,14 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// engineHandler is the handler of the machines on one server.
+// engineHandler is the target handler of the machines in a one-server environment.
 const engineHandler = "docker"
 
-// OneServer reports whether the machines are containers beside their manager.
+// OneServer reports whether all machines are containers on a single server, which also runs their manager.
 func (e Environment) OneServer() bool { return target.OnOneServer(e.Target) }
 
-// useOneServer makes the target of the file the server, and containers there the machines. On the server itself, the
-// file names such containers already.
+// useOneServer converts e to a one-server environment: the file's target becomes the server, and containers on that
+// server become the machines. On the server itself, the file already names such containers.
 func (e *Environment) useOneServer(file config.Environment) error {
 	handler, known := targetkeys.Find(e.Target["handler"])
 	switch {
@@ -61,14 +61,14 @@ func (e *Environment) useOneServer(file config.Environment) error {
 	return nil
 }
 
-// Digest identifies the targets and the settings of one server.
+// Digest returns a digest of the targets, which include the settings of a one-server environment.
 func (e Environment) Digest() string { return digestOf(e.Target) }
 
 func digestOf(properties map[string]string) string {
 	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q", properties)))
 }
 
-// hostOf returns a host with what its target says about logins.
+// hostOf returns an SSH host with the login settings from the properties of its target.
 func hostOf(h targetkeys.SSHHost, properties map[string]string) Host {
 	host := Host{user: cmp.Or(h.User, properties["scp.user"]), name: h.Name, Login: Login{
 		KeyFile:    properties["scp.keyfile"],

@@ -23,59 +23,65 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Application is an application whose manager runs on another host. There, its files are a copy.
+// Application is an application whose manager runs on another host, which has a copy of the application's files.
 type Application struct {
 	Options
 	conn  *Connection
 	name  string
 	state State
 
-	ssh     *sshRunner     // that of conn; nil for a Pod
-	standIn *client.Client // nil without a Pod or one server
+	ssh     *sshRunner     // the runner of conn; nil for a Pod
+	standIn *client.Client // nil unless there is a Pod or a one-server environment
 	dismiss func() error
 
 	mu       sync.Mutex
-	env      environment.Environment // as the files were read last
-	program  string                  // the name of the programs that are used there; "" before the first request
+	env      environment.Environment // as last read from the files
+	program  string                  // the name of the installed version in use; "" before the first request
 	tunnel   *tunnel
-	broken   bool // a request has reported the end of the tunnel
-	lent     bool // the next request needs the pod, with the files
+	broken   bool // a request has already reported that the tunnel was closed
+	lent     bool // the next request needs the pod, with the files; see Lend
 	admitted bool // the manager has access to the hosts of env
 
-	stage     stage
-	survey    *survey   // of one server that lacked the application or its engine; otherwise nil
+	stage stage
+	// survey describes the server of a one-server environment that lacked the application or its engine. Otherwise it
+	// is nil.
+	survey    *survey
 	off       error     // why a Machine that exists does not answer
-	expires   time.Time // of a Machine
-	inspected bool      // state is new
-	unapplied bool      // a first push has not got through, so the server keeps program and images for the next one
+	expires   time.Time // when the Machine expires
+	inspected bool      // state has just been read
+	// firstPushPending is set while a first push has not succeeded. The server then keeps the program and the images
+	// for the next push.
+	unapplied bool
 }
 
-// Options say which application is reached, and by which program.
+// Options say which application to reach, and how.
 type Options struct {
 	Dir       string    // the folder of the application on this host
-	Lock      string    // the file with the last build of its images; it may be missing
-	Allow     Consent   // for sources outside of the project
-	Serve     string    // the command of the program that starts a gateway
-	Committed time.Time // orders programs with one version of the API
-	Quiet     bool      // ssh asks nothing, because the terminal shows something else
+	Lock      string    // the file with the result of the last image build; it may be missing
+	Allow     Consent   // asks for consent to sources outside of the project
+	Serve     string    // the subcommand that starts a gateway
+	Committed time.Time // tells which of two programs with the same API version is newer
+	Quiet     bool      // ssh must not prompt, because the terminal shows something else
 	Platforms platform.Registry
 	Programs  linuxbin.Finder
-	Glance    bool // nothing is installed: a host with an older program cannot be asked
+	Glance    bool // install nothing, so a host with an older program cannot be queried
 	Progress  func(i18n.Text)
 	// CommandLine returns a command about the application, as its user would type it.
 	CommandLine func(words string) string
-	// Machine is the host of a manager in a cloud; nil for any other.
+	// Machine is the manager's host if that is in a cloud. Otherwise it is nil.
 	Machine Machine
-	// Last is for one server; "" for any other host. With Restores the data come from a backup, so any server will do.
+	// Last is only set for a one-server environment. If Restores is set, the data come from a backup, so any server is
+	// acceptable.
 	Last     LastServer
 	Restores bool
-	// Pod is the host of a manager in a cluster; nil for SSH. StandIn starts a gateway of this host, see withoutPod
-	// and beforeServer.
+	// Pod is the manager's host if that is in a cluster; it is nil for SSH. StandIn starts a gateway on this host,
+	// which answers while the remote host does not exist yet; see answerWithoutPod and answerBeforeServer.
 	Pod     Pod
 	StandIn func() (_ *client.Client, disconnect func() error)
 }
 
-// Open returns an application in an environment with a manager on another host. It connects with the first request.
+// Open returns the application in an environment whose manager is on another host. It only connects for the first
+// request.
 func Open(e environment.Environment, o Options) (r *Application, err error) {
 	r = &Application{Options: o, env: e, name: NameOf(o.Dir)}
 	if r.name == "" {
@@ -102,7 +108,7 @@ func Open(e environment.Environment, o Options) (r *Application, err error) {
 	return r, nil
 }
 
-// NameOf returns the name of the application in a folder; "" if it has none.
+// NameOf returns the name of the application in dir, or "" if it has none.
 func NameOf(dir string) string {
 	return load.Dir(os.DirFS(dir), load.Options{}, nil).App.Descriptor.Name
 }
@@ -110,14 +116,14 @@ func NameOf(dir string) string {
 // Name returns the name of the application.
 func (r *Application) Name() string { return r.name }
 
-// Close ends the gateway and the connection. The manager goes on.
+// Close stops the remote gateway and closes the connection. The manager keeps running.
 func (r *Application) Close() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	defer r.conn.Close()
 
 	if r.standIn != nil {
-		_ = r.dismiss() // it has no manager
+		_ = r.dismiss() // the stand-in has no manager that could fail
 	}
 
 	if err := r.tunnel.close(); !r.broken {
@@ -127,10 +133,12 @@ func (r *Application) Close() error {
 	return nil
 }
 
-// install makes sure that the host has this program or a newer one, and selects that. Managers there keep theirs.
+// ensureProgram makes sure that the host has this version of the program or a newer one, and selects it in r.program.
+// Managers on the host keep running their own version.
 func (r *Application) install(ctx context.Context) error {
-	own := fmt.Sprintf("program-v%03d-%010d", api.Version, max(0, r.Committed.Unix())) // earlier names have only digits
-	r.program = max(own, r.state.Program)                                              // a newer one is never replaced
+	// The names of older versions have only digits.
+	own := fmt.Sprintf("program-v%03d-%010d", api.Version, max(0, r.Committed.Unix()))
+	r.program = max(own, r.state.Program) // a newer one is never replaced
 	if slices.Contains(r.state.Programs, r.program) {
 		return nil
 	}
@@ -148,7 +156,8 @@ func (r *Application) install(ctx context.Context) error {
 	return r.conn.Install(ctx, own, programs)
 }
 
-// admit gives the manager access to the hosts. One that does not answer may have it already, or is not needed.
+// admitManager authorizes the manager's key on the hosts of the environment, and gives the manager their host keys. A
+// host that does not answer is only reported, because it may already know the key or may not be needed.
 func (r *Application) admit(ctx context.Context) error {
 	if len(r.needAccess()) == 0 || r.admitted {
 		return nil
@@ -174,8 +183,9 @@ func (r *Application) admit(ctx context.Context) error {
 	return r.conn.SetKnownHosts(ctx, r.folder(), all)
 }
 
-// uninstall removes everything of an application that is not deployed: also its key from hosts that left the
-// environment. A host that does not answer keeps the public key, which opens nothing once the private one is removed.
+// uninstall removes everything of an application that is not deployed from the manager's host. It also removes the
+// manager's key from the hosts, including hosts that have left the environment. A host that does not answer keeps the
+// public key, which is useless once the private key is removed.
 func (r *Application) uninstall(ctx context.Context, volumes bool) error {
 	if r.Pod != nil {
 		return r.removePod(ctx, volumes)
@@ -206,7 +216,8 @@ func (r *Application) uninstall(ctx context.Context, volumes bool) error {
 	return r.conn.Uninstall(ctx, r.folder(), r.sudoPassword())
 }
 
-// needAccess returns the targets that the manager reaches with a key of its own, by their platform.
+// targetsNeedingAccess returns the targets that the manager reaches with its own key, grouped by their platform's
+// Access.
 func (r *Application) needAccess() map[platform.Access][]map[string]string {
 	all := map[platform.Access][]map[string]string{}
 	for _, properties := range target.Each(r.env.Target) {
@@ -217,13 +228,14 @@ func (r *Application) needAccess() map[platform.Access][]map[string]string {
 	return all
 }
 
-// source returns the folder of its files there.
+// remoteSourceDir returns the folder of the application's files on the manager's host.
 func (r *Application) source() string { return path.Join(r.state.Root, "applications", r.folder()) }
 
-// folder is the name of its files there.
+// remoteName returns the relative path, ENVIRONMENT/APPLICATION, that identifies the application on the manager's host.
 func (r *Application) folder() string { return path.Join(r.env.Name, url.PathEscape(r.name)) }
 
-// programs returns the files for a host, by their names there. system is the output of uname -sm.
+// findPrograms returns the local executables to copy to a host, keyed by their names on that host. system is the output
+// of uname -sm.
 func (r *Application) programs(ctx context.Context, system string) (files map[string]string, err error) {
 	const workbench, agent = string(linuxbin.Workbench), string(linuxbin.Agent)
 	files = map[string]string{}
@@ -253,7 +265,7 @@ func (r *Application) programs(ctx context.Context, system string) (files map[st
 		return nil, err
 	}
 
-	if file, err := r.Programs.Find(ctx, processor, linuxbin.Agent); err == nil { // its plans report a missing one
+	if file, err := r.Programs.Find(ctx, processor, linuxbin.Agent); err == nil { // the plans report a missing agent
 		files[agent] = file
 	}
 
@@ -271,7 +283,7 @@ func isRegular(file string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// inHome replaces ~ at the beginning of a path.
+// expandHome replaces ~/ at the start of a path with the user's home folder.
 func inHome(file string) string {
 	if rest, found := strings.CutPrefix(file, "~/"); found {
 		if dir, err := os.UserHomeDir(); err == nil {
@@ -281,7 +293,7 @@ func inHome(file string) string {
 	return file
 }
 
-// Copies returns the folder that has the copies of applications on the host of a manager, as host.sh makes it.
+// Copies returns the folder in which host.sh keeps the copies of applications on a manager's host.
 func Copies(home string) string {
 	return filepath.Join(home, ".local", "share", "roboconf", "manager", "applications")
 }

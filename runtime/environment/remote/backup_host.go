@@ -13,7 +13,8 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
-// BackupHostKeys returns the keys that the user trusts for a host of SFTP. ssh -G prints the configuration (ssh(1)).
+// BackupHostKeys returns the public keys that the user trusts for the SFTP host of the backups. It finds the
+// known_hosts files with ssh -G, which prints the configuration (see ssh(1)).
 func BackupHostKeys(ctx context.Context, p offsite.Settings, login environment.Login) (keys []string) {
 	if p.HostKey != "" {
 		return []string{p.HostKey}
@@ -21,7 +22,8 @@ func BackupHostKeys(ctx context.Context, p offsite.Settings, login environment.L
 
 	port := cmp.Or(p.Port, "22")
 	files := strings.Split(login.KnownHosts, ",")
-	config, _ := exec.CommandContext(ctx, "ssh", "-G", "-p", port, p.Host).Output() // then none is known
+	// If this fails, no key is known.
+	config, _ := exec.CommandContext(ctx, "ssh", "-G", "-p", port, p.Host).Output()
 	for line := range strings.Lines(string(config)) {
 		if key, value, _ := strings.Cut(line, " "); strings.HasSuffix(key, "knownhostsfile") {
 			files = append(files, strings.Fields(value)...)
@@ -33,7 +35,7 @@ func BackupHostKeys(ctx context.Context, p offsite.Settings, login environment.L
 		name = "[" + name + "]:" + port
 	}
 
-	home, _ := os.UserHomeDir() // the same
+	home, _ := os.UserHomeDir() // if this fails, no key is found in the home folder
 	for _, file := range files {
 		if rest, inHome := strings.CutPrefix(strings.TrimSpace(file), "~/"); inHome {
 			file = filepath.Join(home, rest)
@@ -50,7 +52,8 @@ func BackupHostKeys(ctx context.Context, p offsite.Settings, login environment.L
 	return keys
 }
 
-// backupBlockers refuses a first push whose server could not ask for earlier backups, before anything is installed.
+// backupBlockers returns a reason to refuse a first push if the user's ssh does not know the backup host. The server
+// could then not look for earlier backups, so the push is refused before anything is installed.
 func (r *Application) backupBlockers(ctx context.Context) []i18n.Text {
 	s, _ := offsite.Read(r.env.Target) // the plan reports errors
 	if r.state.Deployed || r.off != nil || s.Kind != offsite.SFTP ||

@@ -13,22 +13,22 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// outputMark is printed by the script before anything else. What comes earlier is from the start-up files of the
-// account: bash reads ~/.bashrc when sshd runs it (bash(1), INVOCATION).
+// outputMark is the first thing that host.sh prints. Any earlier output comes from the account's start-up files,
+// because bash reads ~/.bashrc when sshd runs it (see INVOCATION in bash(1)).
 const outputMark = "\x1eroboconf\x1e"
 
-// script runs a command of host.sh.
+// runScript runs a command of host.sh, and passes on the output that follows outputMark.
 func (c *Connection) script(ctx context.Context, arguments []string, in io.Reader, out, complaints io.Writer) error {
 	marked := &afterMark{to: out}
 	err := c.Run(ctx, append([]string{"sh", "-c", script, "sh"}, arguments...), in, marked, complaints)
-	if !marked.begun { // the script did not run, and its output may have the reason
+	if !marked.begun { // the script did not run, and the output may say why
 		_, _ = complaints.Write(marked.before)
 	}
 
 	return err
 }
 
-// afterMark passes on what is written after the first outputMark.
+// afterMarkWriter forwards only what is written after the first outputMark, and keeps what came before it.
 type afterMark struct {
 	to     io.Writer
 	before []byte
@@ -49,7 +49,8 @@ func (w *afterMark) Write(p []byte) (int, error) {
 	return len(p), err
 }
 
-// untilClosed drops what a program writes after the other end of its pipe was closed, because that is no failure.
+// closedPipeIgnorer discards what a program writes after the other end of its pipe was closed, because that is not a
+// failure.
 type untilClosed struct{ pipe io.Writer }
 
 func (w untilClosed) Write(p []byte) (int, error) {
@@ -60,15 +61,16 @@ func (w untilClosed) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Dial runs an installed program on the host, and returns a connection to its input and output. Closing it ends the
-// program. wait returns what the program or ssh complained of, after their end.
+// Dial runs an installed program on the host, and returns a connection to its standard input and output. Closing the
+// connection makes the program exit. wait blocks until then, and returns what the program or ssh wrote to stderr if it
+// failed.
 func (c *Connection) Dial(program string, arguments ...string) (conn net.Conn, wait func() error, err error) {
 	near, far := net.Pipe()
 	var complaints bytes.Buffer
 	arguments = append([]string{"run", program, api.User()}, arguments...)
 	wait = sync.OnceValue(func() error {
 		defer far.Close()
-		// It ends with its input.
+		// No context is needed, because the program exits when its input is closed.
 		if err := c.script(context.Background(), arguments, far, untilClosed{far}, &complaints); err != nil {
 			return errors.New(cmp.Or(strings.TrimSpace(complaints.String()), err.Error()))
 		}

@@ -24,7 +24,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// sendFiles gives the gateway the files as they are now. Only contents that the host lacks are sent.
+// sendFiles reads the environment again, and uploads the current files to the gateway. Only the contents that the host
+// lacks are sent.
 func (r *Application) sendFiles(ctx context.Context, c *client.Client) error {
 	e, err := environment.Open(r.Dir, r.env.Name)
 	if err != nil {
@@ -41,16 +42,16 @@ func (r *Application) sendFiles(ctx context.Context, c *client.Client) error {
 	return err
 }
 
-// folderID returns api.Caller.Folder for a folder of this host; "" for none.
+// folderID returns the value of api.Caller.Folder for a folder of this host, or "" if dir is "".
 func folderID(dir string) string {
 	if dir == "" {
 		return ""
 	}
-	host, _ := os.Hostname() // the path alone tells most clones apart
+	host, _ := os.Hostname() // the path alone distinguishes most clones
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(host+":"+trust.Folder(dir))))
 }
 
-// sendCopy sends the files that copyTo writes to a folder, and returns their digest.
+// sendCopy uploads the files that copyTo writes to a temporary folder, and returns their digest.
 func sendCopy(ctx context.Context, c *client.Client, copyTo func(context.Context, string) error) (string, error) {
 	copied, err := os.MkdirTemp("", "roboconf-push-")
 	if err != nil {
@@ -65,11 +66,11 @@ func sendCopy(ctx context.Context, c *client.Client, copyTo func(context.Context
 	return c.SendFiles(ctx, os.DirFS(copied))
 }
 
-// Consent returns an error unless the user allows some uses of this host. nil allows none.
+// Consent returns an error unless the user allows the given uses of this host. A nil Consent allows none.
 type Consent func([]trust.Use) error
 
-// check refuses to send a source outside of the project without consent. The manager cannot ask for it, because it has
-// the files by then.
+// checkSources returns an error if the application has a source outside of the project that the user has not allowed.
+// The client must check this, because the manager already has the files by the time it could ask.
 func (allow Consent) check(dir string) error {
 	uses := sources.Uses(dir, load.Dir(os.DirFS(dir), load.Options{}, nil).GitSources())
 	switch {
@@ -82,7 +83,7 @@ func (allow Consent) check(dir string) error {
 	return allow(uses)
 }
 
-// copyModel writes the files that a manager needs to a folder, except for the environment and its targets.
+// copyModel copies the files that a manager needs to the folder to, except for the environment and its targets.
 func copyModel(ctx context.Context, dir, lock string, allow Consent, e environment.Environment, to string) error {
 	if err := allow.check(dir); err != nil {
 		return err
@@ -104,7 +105,7 @@ func copyModel(ctx context.Context, dir, lock string, allow Consent, e environme
 	return copyRollout(dir, e.Name, to)
 }
 
-// copyTo writes the files that the manager needs to a folder, with the paths of its host.
+// copyTo writes the files that the manager needs to dir, with paths rewritten for the manager's host.
 func (r *Application) copyTo(ctx context.Context, dir string) error {
 	if err := copyModel(ctx, r.Dir, r.Lock, r.Allow, r.env, dir); err != nil {
 		return err
@@ -125,8 +126,8 @@ func (r *Application) copyTo(ctx context.Context, dir string) error {
 	})
 }
 
-// copyRollout writes the rollout file of the environment to a folder. Like the environment, it goes to the manager even
-// if .rbcignore excludes it.
+// copyRollout copies the environment's rollout file to the folder to. Like the environment, it is sent to the manager
+// even if .rbcignore excludes it.
 func copyRollout(dir, name, to string) error {
 	c, err := environment.ReadChanges(dir, name)
 	if err != nil || c.Rollout.Name == "" {
@@ -144,7 +145,8 @@ func writeFile(dir, name string, content []byte) error {
 	return os.WriteFile(file, content, 0o600)
 }
 
-// settingsFiles returns what a manager reads besides the model. Other environments and their targets stay at home.
+// settingsFiles returns the files that a manager reads in addition to the model. Other environments and their targets
+// are not sent.
 func settingsFiles(e environment.Environment) []string {
 	names := []string{check.SettingsFile, check.ProfileFile, preferences.File, price.Folder}
 	for _, properties := range target.Each(e.Target) {

@@ -17,10 +17,12 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// LastServer is the file in which this host notes on which server it has last seen an environment deployed.
+// LastServer is the path of the file in which this host records the server on which it last saw an environment
+// deployed.
 type LastServer string
 
-// LastServerOf returns the file for an environment of a folder, below the folder of the user's state.
+// LastServerOf returns the LastServer file for an environment of the application in dir. The file is below the user's
+// state folder.
 func LastServerOf(state, dir, name string) LastServer {
 	sum := sha256.Sum256([]byte(trust.Folder(dir) + "\x00" + name))
 	return LastServer(filepath.Join(state, "servers", fmt.Sprintf("%.8x.json", sum)))
@@ -36,10 +38,10 @@ type location struct {
 	Identity string `json:"identity"`          // see State
 	Machine  string `json:"machine,omitempty"` // its id in a cloud
 
-	volume bool // the cloud has no machine, but the data volume for the next one
+	volume bool // the cloud has no machine, but has the data volume for the next one
 }
 
-// is reports whether a location has the data of the last one, whatever their addresses are.
+// hasDataOf reports whether l holds the data of the location last, even if their addresses differ.
 func (l location) is(last location) bool {
 	same := func(a, b string) bool { return a != "" && a == b }
 	return l.App == last.App && (l.volume || same(l.Machine, last.Machine) || same(l.Identity, last.Identity))
@@ -49,7 +51,7 @@ func (f LastServer) read() (location, error) {
 	return jsonfile.Read[location](string(f), locationVersion)
 }
 
-// Check refuses an environment whose files have lost its server.
+// Check returns an error if an environment was last deployed on a server that its files no longer name.
 func (f LastServer) Check(e environment.Environment) error {
 	if e.Server != nil {
 		return nil
@@ -73,16 +75,19 @@ func LineRemoved(name, server string) error {
 		name, server)
 }
 
+// movedError returns the error for an environment whose files now name another server, account or application.
 func (f LastServer) elsewhere(last location, name string) error {
 	return f.unlessGone(api.ErrRefused.Errorf("%s was last deployed on %s as %s, and may still run there, but "+
 		"another server, account or application is named now: undo that change first", name, last.Host, last.App))
 }
 
+// withDeleteHint adds to err the advice to delete the file if the deployment is gone for good.
 func (f LastServer) unlessGone(err error) error {
 	return i18n.Errorf("%w\nIf it is gone from that server for good, delete %s", err, string(f))
 }
 
-// locate returns the location that the files name, as far as look has seen it. It asks the cloud unless that is last.
+// currentLocation returns the location that the files name, based on what detectStage has found. For a cloud machine it
+// asks the cloud, unless the location matches last.
 func (r *Application) locate(ctx context.Context, last location) (location, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -106,7 +111,8 @@ func (r *Application) locate(ctx context.Context, last location) (location, erro
 	return l, err
 }
 
-// remember notes that the environment is deployed where the files say. A failure does not end the request.
+// recordLocation records that the environment is deployed where the files say. A failure is reported, but does not fail
+// the request.
 func (r *Application) remember(ctx context.Context, last location) {
 	now, err := r.locate(ctx, last)
 	if err == nil && now != last {
@@ -117,8 +123,9 @@ func (r *Application) remember(ctx context.Context, last location) {
 	}
 }
 
+// remove deletes the file, and its folder if that is then empty.
 func (f LastServer) forget() error {
 	err := os.RemoveAll(string(f))
-	_ = os.Remove(filepath.Dir(string(f))) // only an empty folder goes
+	_ = os.Remove(filepath.Dir(string(f))) // fails unless the folder is empty
 	return err
 }

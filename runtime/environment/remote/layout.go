@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Serves reports whether the host of an environment answers, and is the one server of an application. It asks the user
-// nothing, and changes nothing.
+// Serves reports whether the host of an environment answers, and runs the application as a one-server deployment. It
+// does not prompt the user, and changes nothing.
 func Serves(ctx context.Context, e environment.Environment, app string) bool {
 	conn, err := Connect(e.Manager, true)
 	if err != nil {
@@ -22,8 +22,8 @@ func Serves(ctx context.Context, e environment.Environment, app string) bool {
 	return err == nil && st.OneServer
 }
 
-// lineAdded returns why a host that is a machine of the environment cannot be its one server; "" for any other host.
-// The caller holds the lock.
+// layoutChangeReason returns why the host cannot become the environment's single server if it is already one of the
+// environment's machines, and "" otherwise. The caller must hold r.mu.
 func (r *Application) lineAdded() i18n.Text {
 	var lease struct { // as runtime/target/ssh writes it
 		target.Key

@@ -16,17 +16,18 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
-// Named is the application that a command names.
+// Named identifies the application that a command names.
 type Named struct {
-	Dir         string // its folder on this host; "" for none
+	Dir         string // the folder on this host; "" for none
 	Lock        string // see Options
-	Name        string // without a folder; "" for the only application of the manager
-	Environment string // "" if the command names none; then it changes nothing of an environment
+	Name        string // used without a folder; "" for the manager's only application
+	Environment string // "" if the command names none; it may then not change an environment
 }
 
-// Manager is an application whose manager is reached by address and token. It does for a client what a gateway would.
+// Manager is an application whose manager is reached by address and token. It does the work of a gateway for the
+// client.
 type Manager struct {
-	Allow Consent // for sources outside of the project
+	Allow Consent // asks for consent to sources outside of the project
 
 	named      Named
 	address    string
@@ -38,7 +39,7 @@ type Manager struct {
 	files string // the digest of the files of the last plan
 }
 
-// OpenManager returns an application of the manager of a login. It connects with the first request.
+// OpenManager returns an application of the manager that a login refers to. It only connects for the first request.
 func OpenManager(l client.Login, n Named) (m *Manager, err error) {
 	if n.Dir != "" {
 		n.Name = NameOf(n.Dir)
@@ -64,12 +65,14 @@ func (m *Manager) Client() *client.Client {
 	return &client.Client{Transport: m.send, Caller: api.Caller{Protected: protected, Folder: folderID(m.named.Dir)}}
 }
 
-// direct returns a client for an application of the manager; "" for its first one.
+// directClient returns a client that sends requests to the manager unchanged. application is "" for the manager's first
+// application.
 func (m *Manager) direct(application string) *client.Client {
 	return &client.Client{Transport: m.transport, Application: application}
 }
 
-// Verify returns what the token allows, and the environment of the manager. That must be the named one.
+// Verify returns what the token allows, and the manager's environment. It fails if the command named another
+// environment.
 func (m *Manager) Verify(ctx context.Context) (g api.Grant, environment string, err error) {
 	st, err := m.direct("").Status(ctx)
 	if named := m.named.Environment; err == nil && named != "" && named != st.Environment {
@@ -83,7 +86,7 @@ func (m *Manager) Verify(ctx context.Context) (g api.Grant, environment string, 
 	return g, st.Environment, m.explain(err)
 }
 
-// Find returns the application with its name and its environment. The manager need not have it.
+// Find returns the application with its name and its environment filled in. The manager need not have the application.
 func (m *Manager) Find(ctx context.Context) (n Named, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -92,7 +95,7 @@ func (m *Manager) Find(ctx context.Context) (n Named, err error) {
 		return *m.found, nil
 	}
 
-	// also a stream must begin in time
+	// A timeout applies even if the request is a stream, which must start in time too.
 	ctx = api.WithTimeout(ctx, max(0, api.CallerOf(ctx).Timeout))
 	n = m.named
 	_, n.Environment, err = m.Verify(ctx)
@@ -106,6 +109,7 @@ func (m *Manager) Find(ctx context.Context) (n Named, err error) {
 	return n, err
 }
 
+// onlyApplication returns the name of the manager's application, or an error unless it has exactly one.
 func (m *Manager) onlyApplication(ctx context.Context) (string, error) {
 	list, err := client.Get(ctx, m.direct(""), api.GetApplications, api.None{})
 	var names []string
@@ -121,6 +125,7 @@ func (m *Manager) onlyApplication(ctx context.Context) (string, error) {
 	return names[0], nil
 }
 
+// send is the client's Transport. It refuses to change an environment that the command did not name.
 func (m *Manager) send(ctx context.Context, request client.Request, take client.Take) error {
 	n, err := m.Find(ctx)
 	if err != nil {
@@ -136,7 +141,8 @@ func (m *Manager) send(ctx context.Context, request client.Request, take client.
 	return m.explain(m.answer(ctx, request, take))
 }
 
-// answer sends a request, with the files that it needs. It answers those about the process of a manager itself.
+// dispatch sends a request, after uploading the files that it needs. It answers the requests about the manager's
+// process itself.
 func (m *Manager) answer(ctx context.Context, request client.Request, take client.Take) (err error) {
 	c := m.direct(request.Application)
 	switch q := request.Parameters.(type) {
@@ -162,7 +168,7 @@ func (m *Manager) answer(ctx context.Context, request client.Request, take clien
 	err = m.transport(ctx, request, take)
 	logs, _ := request.Parameters.(*api.LogQuery)
 	cut := errors.Is(err, api.ErrRefused) && strings.HasSuffix(err.Error(), context.Canceled.Error())
-	if cut || (err == nil && logs != nil && logs.Follow) { // the next request says why it has ended
+	if cut || (err == nil && logs != nil && logs.Follow) { // the ping tells why the response has ended
 		err = cmp.Or(ping(ctx, c), err)
 	}
 
@@ -173,7 +179,8 @@ func ping(ctx context.Context, c *client.Client) error {
 	return client.Post(api.WithTimeout(ctx, 0), c, api.GetPing, api.None{})
 }
 
-// exit answers api.GetExit. A manager that has ended cannot say why.
+// answerExit answers api.GetExit. It only succeeds if the application was removed, because a manager that has exited
+// cannot say why.
 func (m *Manager) exit(ctx context.Context, c *client.Client, take client.Take) error {
 	err := ping(ctx, c)
 	if errors.Is(err, api.ErrNoApplication) {
@@ -186,7 +193,8 @@ func (m *Manager) exit(ctx context.Context, c *client.Client, take client.Take) 
 		m.address, client.ErrConnection, cmp.Or(err, i18n.Errorf("it was interrupted")))
 }
 
-// join answers api.PostManager. The manager runs, but a push may have to add the application to it.
+// answerManagerRequest answers api.PostManager. The manager is already running, but a push may have to add the
+// application to it.
 func (m *Manager) join(ctx context.Context, c *client.Client, q api.ManagerRequest, take client.Take) error {
 	if q.Attached {
 		return i18n.Errorf("the manager runs at %s, so it cannot be attached to this process", m.address)
@@ -205,10 +213,11 @@ func (m *Manager) join(ctx context.Context, c *client.Client, q api.ManagerReque
 		return err
 	}
 
-	return take([]byte(`{"started":true}`)) // so a push that is refused removes it again
+	return take([]byte(`{"started":true}`)) // so that a refused push removes the application again
 }
 
-// sendFiles gives the manager the files as they are now. It compares their environment with its own.
+// sendFiles uploads the current files to the manager, and remembers their digest. The manager compares their
+// environment with its own.
 func (m *Manager) sendFiles(ctx context.Context, c *client.Client) (string, error) {
 	if m.named.Dir == "" {
 		return "", i18n.Errorf("a plan needs the files of the application: name its folder")
@@ -226,7 +235,8 @@ func (m *Manager) sendFiles(ctx context.Context, c *client.Client) (string, erro
 	return digest, err
 }
 
-// copyTo writes the files that the manager needs to a folder, with the environment even if .rbcignore excludes it.
+// copyTo writes the files that the manager needs to a folder. It includes the environment even if .rbcignore excludes
+// it.
 func (m *Manager) copyTo(ctx context.Context, to string) error {
 	e, err := environment.Read(m.named.Dir, m.named.Environment)
 	if err == nil {
@@ -251,7 +261,7 @@ func (m *Manager) copyTo(ctx context.Context, to string) error {
 	return nil
 }
 
-// explain adds what to do to an error of the manager.
+// withAdvice adds advice for the user to an error of the manager.
 func (m *Manager) explain(err error) error {
 	switch {
 	case errors.Is(err, api.ErrUnauthorized), errors.Is(err, api.ErrExpired):

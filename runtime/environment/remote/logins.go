@@ -14,8 +14,9 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 )
 
-// Logins finds the logins of the user whose variables it returns. Each belongs to the path of a folder, or to no
-// folder, and to an environment. No file of an application has a say in where a token goes.
+// Logins gives access to a user's stored logins. The function itself returns that user's environment variables. Each
+// login belongs to an environment and to the path of a folder, or to no folder. No file of an application can influence
+// where a token is sent.
 type Logins func(variable string) string
 
 // storedLogin is the content of one secret.
@@ -26,7 +27,8 @@ type storedLogin struct {
 
 const loginFormat = 1
 
-// store returns where a login is kept. That is beside the other secrets, so that ${secret:NAME} cannot name it.
+// storeFor returns the store and the name under which a login is kept. The store is separate from the other secrets, so
+// that ${secret:NAME} cannot refer to a login.
 func (env Logins) store(n Named) (store secret.Store, name string, err error) {
 	store, err = secret.Own(env)
 	store.Dir = filepath.Join(filepath.Dir(store.Dir), "logins")
@@ -38,8 +40,8 @@ func (env Logins) store(n Named) (store secret.Store, name string, err error) {
 	return store, fmt.Sprintf("%x", sha256.Sum256([]byte(n.Dir+"\x00"+n.Environment))), err
 }
 
-// Find returns the login of the variables, otherwise the stored one; the zero value if there is none. A folder without
-// an environment has none, because that names a lab of this host.
+// Find returns the login from the environment variables or else the stored login, and the zero value if there is
+// neither. A folder without an environment has no login, because it names a lab on this host.
 func (env Logins) Find(n Named) (client.Login, error) {
 	l := client.Login{
 		Address:     env(api.ManagerVariable),
@@ -77,14 +79,14 @@ func (env Logins) Find(n Named) (client.Login, error) {
 	return stored.Login, nil
 }
 
-// Set stores a login, in place of an earlier one.
+// Set stores a login, and replaces any previous one.
 func (env Logins) Set(n Named, l client.Login) error {
 	store, name, err := env.store(n)
 	if err != nil {
 		return err
 	}
 
-	text, _ := json.Marshal(storedLogin{loginFormat, l}) // it has only texts and a number
+	text, _ := json.Marshal(storedLogin{loginFormat, l}) // it has only strings and a number
 	return store.Set(name, string(text))
 }
 

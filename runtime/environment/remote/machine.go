@@ -13,18 +13,20 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Machine is the one server of an environment in a cloud.
+// Machine is the server of a one-server environment in a cloud.
 type Machine interface {
-	// Find returns the zero value if Create has not completed it. It changes nothing.
+	// Find returns the running machine, or the zero value if Create has not completed it. It changes nothing.
 	Find(ctx context.Context) (RunningMachine, error)
-	// Review says what it costs, and what Create would do. It changes nothing.
+	// Review says what the machine costs, and what Create would do. It changes nothing.
 	Review(ctx context.Context) (MachineReview, error)
-	// Create creates it with its data volume, or brings its firewall and labels in line with the environment. Then SSH
-	// reaches an account with sudo. It may be repeated.
+	// Create creates the machine with its data volume, or updates its firewall and labels to match the environment.
+	// Afterwards, SSH reaches an account that can use sudo. Create is idempotent.
 	Create(ctx context.Context, progress func(i18n.Text)) (RunningMachine, error)
-	// Remove removes it, also if it is incomplete. The next one finds the data volume again, unless that goes too.
+	// Remove removes the machine, even if it is incomplete. The data volume is kept for the next machine, unless volume
+	// is set.
 	Remove(ctx context.Context, volume bool, progress func(i18n.Text)) error
-	// Left returns its id, or else what it has left in its cloud. It changes nothing.
+	// Left returns the id of the machine or, if there is none, the resources that it has left in its cloud. It changes
+	// nothing.
 	Left(ctx context.Context) (machine string, left []target.Leftover, err error)
 }
 
@@ -34,7 +36,7 @@ type RunningMachine struct {
 	Expires time.Time // zero for never
 }
 
-// withExpiry returns a function that adds the end of the machine to a status, because only its cloud knows that.
+// withExpiry wraps take so that the machine's expiry is added to a status, because only the cloud knows it.
 func (r *Application) withExpiry(take client.Take) client.Take {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -50,17 +52,18 @@ func (r *Application) withExpiry(take client.Take) client.Take {
 	})
 }
 
-// ErrMachineOff is in the error of Machine.Find for a complete server that does not run. Create starts it.
+// ErrMachineOff is wrapped by the error of Machine.Find for a complete server that is not running. Create starts such a
+// server.
 var ErrMachineOff = i18n.Errorf("the server does not run")
 
 // MachineReview is what a plan says about a Machine.
 type MachineReview struct {
 	Lines    []planline.Line
-	Blockers []i18n.Text // why it would be refused
+	Blockers []i18n.Text // why the plan would be refused
 	Expenses *api.Expenses
 }
 
-// addTo puts the review before the lines of a plan.
+// addTo inserts the review before the lines of a plan, and adds its steps, blockers and expenses to the plan.
 func (m MachineReview) addTo(p *api.Plan) {
 	var lines []planline.Line
 	for _, reason := range m.Blockers {
@@ -80,7 +83,8 @@ func (m MachineReview) addTo(p *api.Plan) {
 	p.Expenses = cmp.Or(m.Expenses, p.Expenses)
 }
 
-// removeUnusedMachine removes the machine when no gateway has asked for the confirmation.
+// confirmAndRemoveMachine checks the caller's confirmation and removes the machine. It is used when no gateway has
+// checked the confirmation.
 func (r *Application) removeUnusedMachine(ctx context.Context, volume bool) error {
 	action := i18n.Text("remove the server")
 	if volume {
@@ -94,8 +98,8 @@ func (r *Application) removeUnusedMachine(ctx context.Context, volume bool) erro
 	return r.Machine.Remove(ctx, volume, r.Progress)
 }
 
-// removeSilentMachine removes a machine that has no gateway. One that is off or lost may have a protected deployment,
-// so that needs the name of the environment.
+// removeSilentMachine removes a machine on which no gateway can run. A machine that is off or lost may hold a protected
+// deployment, so removing it requires the name of the environment.
 func (r *Application) removeSilentMachine(ctx context.Context, volume, lost bool, take client.Take) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -114,8 +118,9 @@ func (r *Application) removeSilentMachine(ctx context.Context, volume, lost bool
 	return pass(api.RemovalPart{Removed: &removed}, take)
 }
 
-// removeMachine removes the machine after the application. confirmed is set if a gateway has removed that. The machine
-// stays for other applications, and after a first push that was refused, because a new one has another address.
+// removeMachine removes the machine after the application has been removed. confirmed is set if a gateway removed the
+// application. The machine is kept if it has other applications, and after a refused first push, because a new machine
+// would have another address.
 func (r *Application) removeMachine(ctx context.Context, volume, confirmed bool) error {
 	has, err := r.conn.call(ctx, nil, "holds")
 	if err != nil {
@@ -128,7 +133,7 @@ func (r *Application) removeMachine(ctx context.Context, volume, confirmed bool)
 		return nil
 	}
 
-	_ = r.tunnel.close() // it has answered
+	_ = r.tunnel.close() // the gateway has already answered
 	r.tunnel = nil
 	r.stage = unseen
 

@@ -15,8 +15,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api/planline"
 )
 
-// moveGuard keeps an environment from starting empty on another server without consent. The client has to do that,
-// because a new server knows nothing of the former one.
+// moveGuard prevents an environment from starting empty on another server without the user's consent. The client has to
+// check this, because a new server knows nothing about the previous one.
 type moveGuard struct {
 	*Application
 	next        client.Transport
@@ -24,7 +24,7 @@ type moveGuard struct {
 	last        location
 }
 
-// guardMoves returns a transport that maintains Options.Last, and holds requests against it.
+// guardMoves wraps a transport so that it keeps Options.Last up to date, and checks requests against it.
 func (r *Application) guardMoves(next client.Transport) client.Transport {
 	if r.Last == "" {
 		return next
@@ -40,6 +40,8 @@ func (r *Application) guardMoves(next client.Transport) client.Transport {
 	}
 }
 
+// transport forwards a request to g.next. It adds a warning to the plan for a move, requires consent to apply that
+// plan, and records the new location.
 func (g moveGuard) transport(ctx context.Context, request client.Request, take client.Take) error {
 	switch q := request.Parameters.(type) {
 	case *api.PlanQuery:
@@ -75,7 +77,7 @@ func (g moveGuard) transport(ctx context.Context, request client.Request, take c
 	return g.next(ctx, request, take)
 }
 
-// moved reports whether the files name another location than the last one.
+// detectMove returns the location that the files name, and whether it differs from the last one.
 func (g moveGuard) moved(ctx context.Context) (now location, moved bool, err error) {
 	if g.last.App == "" || g.Restores {
 		return now, false, nil
@@ -89,12 +91,14 @@ func (g moveGuard) moved(ctx context.Context) (now location, moved bool, err err
 	return now, !now.is(g.last), err
 }
 
-// suffix ends the digest of a plan that leaves the last location, so that no digest of another plan confirms it.
+// digestSuffix returns the text that is appended to the digest of a plan that leaves the last location, so that the
+// digest of no other plan can confirm it.
 func (g moveGuard) suffix() string {
 	return fmt.Sprintf("%.4x", sha256.Sum256([]byte(g.last.App+"\x00"+g.last.Identity)))
 }
 
-// judge makes the first plan at another location one that loses data.
+// markIfMoved changes a first plan at a new location so that it counts as losing data. For a plan of an existing
+// deployment, it records the current location instead.
 func (g moveGuard) judge(ctx context.Context, p *api.Plan) error {
 	if !p.New {
 		g.remember(ctx, g.last)
@@ -125,8 +129,9 @@ func (g moveGuard) judge(ctx context.Context, p *api.Plan) error {
 	return nil
 }
 
-// approve refuses a move without consent. Otherwise it gives the approval the digests that the server knows. With
-// onlyPrepares, the user has agreed to prepare the server, and confirms the plan later.
+// checkApproval refuses a move to which the user has not consented. Otherwise it changes the digests in a to the ones
+// that the server knows. If onlyPrepares is set, the user has agreed to prepare the server, and confirms the plan
+// later.
 func (g moveGuard) approve(ctx context.Context, q api.PlanQuery, a *api.Approval, onlyPrepares bool) error {
 	switch now, moved, err := g.moved(ctx); {
 	case err != nil:
@@ -150,7 +155,8 @@ func (g moveGuard) approve(ctx context.Context, q api.PlanQuery, a *api.Approval
 	return err
 }
 
-// checkLoss returns the error that a manager has for a plan that loses data. answer is what the user has typed.
+// checkLoss returns the error that a manager would return for a plan that loses data, or nil if the plan is approved.
+// answer is the name that the user has typed.
 func checkLoss(p api.Plan, a api.Approval, answer string) error {
 	if err := cmp.Or(p.Is(a.Digest), p.Is(a.Shown), p.Blocked()); err != nil {
 		return err
@@ -171,7 +177,8 @@ func checkLoss(p api.Plan, a api.Approval, answer string) error {
 		Errorf("the plan can lose data, so it is no mere upgrade: if that is right, give only its digest %s", p.Digest)
 }
 
-// rememberingRelease notes the location as soon as it has a release, however that ends.
+// withLocationRecording wraps take so that the location is recorded as soon as it has a release, whatever the result of
+// that release.
 func (g moveGuard) rememberingRelease(ctx context.Context, take client.Take) client.Take {
 	return func(text json.RawMessage) error {
 		var part api.ApplyPart
@@ -182,10 +189,11 @@ func (g moveGuard) rememberingRelease(ctx context.Context, take client.Take) cli
 	}
 }
 
-// remove forgets the last location if a removal has reached it. To find nothing at another one is no success.
+// guardRemoval sends a removal, and forgets the last location if the removal has reached it. Finding nothing at another
+// location is an error.
 func (g moveGuard) remove(ctx context.Context, lost bool, send func() error) error {
 	g.mu.Lock()
-	undoes := g.unapplied // a push only takes back its empty deployment
+	undoes := g.unapplied // a failed first push only removes its own empty deployment
 	g.mu.Unlock()
 
 	if undoes || g.last.App == "" {

@@ -9,23 +9,23 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 )
 
-// Pod is a host in a cluster that only exists for a manager.
+// Pod is a host in a cluster that exists only to run a manager.
 type Pod interface {
 	Runner
-	// Exists reports whether it is installed.
+	// Exists reports whether the pod is installed.
 	Exists(ctx context.Context) (bool, error)
-	// Install creates it, or brings it in line with the environment. Then it runs.
+	// Install creates the pod, or updates it to match the environment, so that it runs.
 	Install(ctx context.Context, progress func(i18n.Text)) error
-	// Await waits until it runs.
+	// Await waits until the pod is running.
 	Await(ctx context.Context, progress func(i18n.Text)) error
-	// Unused reports whether it does not run, and has no machines.
+	// Unused reports whether the pod is not running and has no machines.
 	Unused(ctx context.Context) (bool, error)
-	// Remove removes it. The next one finds the files again if they are kept.
+	// Remove removes the pod. If keepFiles is set, the next pod finds its files again.
 	Remove(ctx context.Context, keepFiles bool, progress func(i18n.Text)) error
 }
 
-// withoutPod answers a request unless that needs the pod. While there is none, Options.StandIn answers those that only
-// look at the cluster, so that a plan creates nothing.
+// answerWithoutPod answers a request unless the request needs the pod; done is true if it did. While there is no pod,
+// Options.StandIn answers the requests that only inspect the cluster, so that a plan creates nothing.
 func (r *Application) withoutPod(ctx context.Context, request client.Request, take client.Take) (done bool, err error) {
 	r.mu.Lock()
 	exists := r.Pod == nil || r.tunnel != nil
@@ -45,7 +45,7 @@ func (r *Application) withoutPod(ctx context.Context, request client.Request, ta
 	}
 
 	if removes && exists && r.Pod != nil {
-		// Only a gateway can ask for the confirmation of a protected environment, so the files stay.
+		// The files are kept, because only a gateway can ask for the confirmation of a protected environment.
 		if unused, err := r.Pod.Unused(ctx); err != nil {
 			return true, err
 		} else if unused {
@@ -72,7 +72,8 @@ func (r *Application) withoutPod(ctx context.Context, request client.Request, ta
 	return false, nil
 }
 
-// openPod makes sure that the pod runs, if there should be one. Only a push updates one that exists.
+// ensurePod makes sure that the pod is running, if the environment has one. It creates a missing pod if installs is
+// set, and only updates an existing pod if updates is set too, as it is for a push.
 func (r *Application) openPod(ctx context.Context, installs, updates bool) error {
 	if r.Pod == nil {
 		return nil
@@ -92,9 +93,9 @@ func (r *Application) openPod(ctx context.Context, installs, updates bool) error
 	return r.Pod.Await(ctx, r.Progress)
 }
 
-// removePod removes the pod unless it manages other applications. Its files stay while they have passwords for data
-// that is kept or secrets that a user has set, and unless all is set, also for permissions and the keys of sealed
-// values.
+// removePod removes the pod unless it manages other applications. Its files are kept if they hold passwords for
+// retained data, or secrets that a user has set. Unless all is set, they are also kept for permissions and for the keys
+// of sealed values.
 func (r *Application) removePod(ctx context.Context, all bool) error {
 	has, err := r.conn.call(ctx, nil, "holds")
 	if err != nil || has["deployments"] != "" {
@@ -105,7 +106,7 @@ func (r *Application) removePod(ctx context.Context, all bool) error {
 		return err
 	}
 
-	_ = r.tunnel.close() // it has answered
+	_ = r.tunnel.close() // the gateway has already answered
 	r.tunnel = nil
 	keep := has["generated"] != "" || has["typed"] != "" || (has["secrets"] != "" && !all)
 

@@ -1,7 +1,7 @@
 // Package remote reaches an application whose manager runs on another host.
 //
-// It starts a gateway there, and tunnels the requests of a client to it. The way there is SSH, or exec for a
-// pod. With a login, Manager sends the requests to the port of the manager instead.
+// It starts a gateway on that host, and tunnels the requests of a client to it, through SSH or, for a pod, through
+// exec. With a login, Manager instead sends the requests directly to the manager's TCP port.
 package remote
 
 import (
@@ -25,13 +25,13 @@ import (
 //go:embed host.sh
 var script string
 
-// Runner runs commands on the host of a manager. It may be used by several goroutines.
+// Runner runs commands on the host of a manager. It is safe for concurrent use.
 type Runner interface {
 	// String names the host for users.
 	String() string
-	// Run runs a program to its end, whether its input has ended or not. in may be nil.
+	// Run runs a program and waits for it to exit, even if its input has not ended. in may be nil.
 	Run(ctx context.Context, command []string, in io.Reader, out, complaints io.Writer) error
-	// Close ends the connection. Programs on the host go on.
+	// Close closes the connection. Programs on the host keep running.
 	Close()
 }
 
@@ -41,7 +41,7 @@ type Connection struct{ Runner }
 // sshFailed is the exit status of ssh for its own errors (ssh(1)).
 const sshFailed = 255
 
-// call runs a command of the script and returns what it says.
+// callScript runs a command of host.sh, and returns the NAME=VALUE lines of its output as a map.
 func (c *Connection) call(
 	ctx context.Context, in io.Reader, command string, arguments ...string,
 ) (map[string]string, error) {
@@ -69,24 +69,24 @@ func (c *Connection) call(
 	return said, nil
 }
 
-// State is what a host has.
+// State describes what is installed on a host.
 type State struct {
-	System  string // of uname: "Linux x86_64"
-	Root    string // folder of everything below
-	Hosts   string // where the key of the manager was admitted, separated by commas
-	Program string // the name of the linked programs, see Link; "" for none
-	// Programs are the names of all installed programs.
+	System  string // the output of uname, such as "Linux x86_64"
+	Root    string // the folder that holds all of roboconf's files
+	Hosts   string // the hosts that accept the manager's key, separated by commas
+	Program string // the name of the linked version, see Link; "" for none
+	// Programs are the names of all installed versions.
 	Programs []string
-	Unit     bool   // systemd starts its managers
-	Address  string // by which users reach it, if it is the one server of an environment
-	Deployed bool   // it has a deployment of the application
-	Boots    bool   // managers start with it, or Link can see to that without a password
+	Unit     bool   // systemd starts the host's managers
+	Address  string // the address at which users reach a one-server host
+	Deployed bool   // the host has a deployment of the application
+	Boots    bool   // managers start at boot, or Link can arrange that without a password
 
-	OneServer bool   // that deployment has it as its one server
-	Identity  string // tells the host and the account from others, at any address
+	OneServer bool   // that deployment is a one-server deployment
+	Identity  string // identifies the host and the account, whatever the address
 }
 
-// Inspect returns what the host has. It changes nothing.
+// Inspect returns the state of the host. It changes nothing.
 func (c *Connection) Inspect(ctx context.Context, application string) (State, error) {
 	said, err := c.call(ctx, nil, "inspect", application)
 	return State{
@@ -104,19 +104,20 @@ func (c *Connection) Inspect(ctx context.Context, application string) (State, er
 	}, err
 }
 
-// Key returns the public key of the manager of an application. It makes one the first time.
+// Key returns the public key of an application's manager. It generates the key on first use.
 func (c *Connection) Key(ctx context.Context, application string) (string, error) {
 	said, err := c.call(ctx, nil, "key", application)
 	return said["key"], err
 }
 
-// SetKnownHosts tells the manager of an application the keys of hosts, as lines of a known_hosts file.
+// SetKnownHosts stores host keys for an application's manager. hosts has the lines of a known_hosts file.
 func (c *Connection) SetKnownHosts(ctx context.Context, application, hosts string) error {
 	_, err := c.call(ctx, strings.NewReader(hosts), "know", application)
 	return err
 }
 
-// Install copies programs to the host under a name. It links them if the host has no others.
+// Install copies executables to the host, as the version with the given name. It also links them if the host has no
+// other version.
 func (c *Connection) Install(ctx context.Context, name string, programs map[string]string) error {
 	return c.send(ctx, func(w *tar.Writer) error {
 		for name, file := range programs {
@@ -128,19 +129,21 @@ func (c *Connection) Install(ctx context.Context, name string, programs map[stri
 	}, "install", name)
 }
 
-// Link makes installed programs those that start the managers with the host. password is that of sudo, or nil.
+// Link selects the installed version that starts the managers when the host boots. password is the password for sudo,
+// or nil.
 func (c *Connection) Link(ctx context.Context, name string, password io.Reader) error {
 	_, err := c.call(ctx, password, "link", name)
 	return err
 }
 
-// Uninstall removes everything of an application; with the last one everything of this package.
+// Uninstall removes everything of an application from the host. With the last application, it removes everything that
+// this package has installed.
 func (c *Connection) Uninstall(ctx context.Context, application string, password io.Reader) error {
 	_, err := c.call(ctx, password, "forget", application)
 	return err
 }
 
-// send runs a command that reads an archive.
+// sendArchive runs a command of host.sh, and streams to it the tar archive whose entries write adds.
 func (c *Connection) send(ctx context.Context, write func(*tar.Writer) error, command, argument string) error {
 	in, out := io.Pipe()
 
@@ -158,7 +161,8 @@ func (c *Connection) send(ctx context.Context, write func(*tar.Writer) error, co
 	go func() {
 		w := tar.NewWriter(to)
 		err := write(w)
-		if err == nil { // the script requires this last entry: GNU tar accepts an archive that ends after any entry
+		// The script requires this last entry, because GNU tar accepts an archive that is cut off after any entry.
+		if err == nil {
 			err = w.WriteHeader(&tar.Header{Name: ".roboconf-complete", Mode: 0o600})
 		}
 		if err == nil {
@@ -174,7 +178,7 @@ func (c *Connection) send(ctx context.Context, write func(*tar.Writer) error, co
 	return err
 }
 
-// add writes one file.
+// addExecutable adds a local file to an archive, as an executable without an owner.
 func add(w *tar.Writer, name, file string) error {
 	f, err := os.Open(file)
 	if err != nil {

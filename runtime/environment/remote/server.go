@@ -21,18 +21,19 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// stage says how far the one server of an environment is prepared.
+// serverStage says how far the server of a one-server environment has been prepared.
 type stage int
 
 const (
 	unseen stage = iota
 	uncreated
 	withoutEngine
-	prepared // also any other host of a manager
+	prepared // also the stage of every other kind of manager host
 )
 
-// detectStage finds out the stage. A server with a deployment counts as prepared, even if its engine is down. That is
-// not so for a new machine, which has the deployment from the volume of a former one.
+// detectStage inspects the server, updates what r knows about it, and returns its stage. A server with a deployment
+// counts as prepared even if its engine is down. The exception is a new machine, which has inherited the deployment
+// from the volume of a previous machine.
 func (r *Application) detectStage(ctx context.Context) (_ stage, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -83,24 +84,27 @@ func (r *Application) detectStage(ctx context.Context) (_ stage, err error) {
 	return r.stage, nil
 }
 
-// sudoPassword returns the input for the commands of host.sh that need root. An overview reads no secret.
+// sudoPassword returns the input for the commands of host.sh that need root, or nil if there is no password. With
+// Options.Glance, it reads no secret.
 func (r *Application) sudoPassword() io.Reader {
 	value := r.env.Server["embedded.sudo.password"]
 	if r.Glance || !isStored(value) {
 		return nil
 	}
 
-	password, _, _ := secret.Resolve(value, platform.OwnSecret) // without it, the plan says how to store it
+	password, _, _ := secret.Resolve(value, platform.OwnSecret) // if it is missing, the plan says how to store it
 	return strings.NewReader(password + "\n")
 }
 
+// hasOnlyStoredSecrets reports whether all references in a value refer to stored secrets.
 func isStored(value string) bool {
 	return !slices.ContainsFunc(secret.References(value), func(r secret.Reference) bool {
 		return r.Kind != secret.Kept
 	})
 }
 
-// beforeServer answers a request unless that needs the gateway on the server. Only an approved plan prepares that.
+// answerBeforeServer answers a request unless the request needs the gateway on the server; done is true if it did. It
+// prepares the server only for an approved plan.
 func (r *Application) beforeServer(
 	ctx context.Context, request client.Request, take client.Take,
 ) (done bool, err error) {
@@ -143,7 +147,7 @@ func (r *Application) beforeServer(
 
 	case *api.ApplyRequest:
 		if stage == prepared {
-			err = r.PrepareServer(ctx) // the firewall or the end of a machine may have changed
+			err = r.PrepareServer(ctx) // the firewall or the expiry of a machine may have changed
 			return err != nil, err
 		}
 	}
@@ -157,7 +161,7 @@ func (r *Application) beforeServer(
 	return false, nil
 }
 
-// checkApproval does what a gateway would: it refuses another plan than the one that the user has seen.
+// checkApproval refuses a plan other than the one that the user has seen, as a gateway would.
 func (r *Application) checkApproval(ctx context.Context, q api.ManagerRequest) error {
 	p, err := client.Get(ctx, &client.Client{Transport: r.send}, api.GetPlan, planQueryOf(q))
 	return cmp.Or(err, p.Is(q.Digest), p.Is(q.Shown), p.Blocked())
@@ -167,7 +171,8 @@ func planQueryOf(q api.ManagerRequest) api.PlanQuery {
 	return api.PlanQuery{Choices: q.Choices, Restart: q.Restart, AtOnce: q.AtOnce, FreePorts: q.FreePorts}
 }
 
-// planWithoutServer asks Options.StandIn. If the images are not built yet, the plan only prepares the server.
+// planWithoutServer lets Options.StandIn answer a request for a plan or a rehearsal. If the server is off or the images
+// are not built yet, the plan only prepares the server.
 func (r *Application) planWithoutServer(ctx context.Context, request client.Request, take client.Take) error {
 	if request.Path != api.GetPlan.Path {
 		return r.standIn.Transport(ctx, request, take)
@@ -181,7 +186,7 @@ func (r *Application) planWithoutServer(ctx context.Context, request client.Requ
 		return r.planLater("the plan of the application follows when the server runs", take)
 	}
 
-	// only the server knows volumes
+	// Lines about volumes are dropped, because only the server knows its volumes.
 	err := r.standIn.Transport(ctx, request, changingPlan(take, func(p *api.Plan) error {
 		p.SetLines(slices.DeleteFunc(p.Lines, func(l planline.Line) bool { return l.Topic == planline.Volume }))
 		return nil
@@ -193,13 +198,14 @@ func (r *Application) planWithoutServer(ctx context.Context, request client.Requ
 	return r.planLater("the plan of the application follows when its images are built", take)
 }
 
-// planLater passes on a plan with only a note.
+// sendPlaceholderPlan answers with a plan that has only a note.
 func (r *Application) planLater(note i18n.Text, take client.Take) error {
 	p := api.Plan{App: r.name, New: true, Digest: r.env.Digest()}
 	p.SetLines([]planline.Line{planline.Notef(note)})
 	return pass(p, take)
 }
 
+// sendValue encodes a value and passes it to take, as if a server had sent it.
 func pass[V any](value V, take client.Take) error {
 	text, err := i18n.Marshal(value)
 	if err != nil {
@@ -208,6 +214,7 @@ func pass[V any](value V, take client.Take) error {
 	return take(text)
 }
 
+// answerPreflight answers api.GetPreflight from the review of a server that is not prepared.
 func (r *Application) preflight(ctx context.Context, take client.Take) error {
 	review, err := r.review(ctx)
 	if err != nil {
@@ -218,7 +225,7 @@ func (r *Application) preflight(ctx context.Context, take client.Take) error {
 	return pass(api.Preflight{Where: "containers on one server", Needs: []api.Requirement{need}}, take)
 }
 
-// review returns what a plan says about the host of the manager.
+// reviewHost returns what a plan says about the manager's host.
 func (r *Application) review(ctx context.Context) (all MachineReview, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -253,7 +260,7 @@ func (r *Application) review(ctx context.Context) (all MachineReview, err error)
 	return all, nil
 }
 
-// withReview returns a function that adds the review to a plan, and passes that on.
+// withReview wraps take so that the review of the host is added to a plan.
 func (r *Application) withReview(ctx context.Context, take client.Take) client.Take {
 	return changingPlan(take, func(p *api.Plan) error {
 		review, err := r.review(ctx)
@@ -266,7 +273,7 @@ func changingPlan(take client.Take, change func(*api.Plan) error) client.Take {
 	return changing(take, change)
 }
 
-// changing returns a function that changes an answer, and passes that on.
+// withChange wraps take so that each value of a response is decoded, modified by change, and encoded again.
 func changing[V any](take client.Take, change func(*V) error) client.Take {
 	return func(text json.RawMessage) error {
 		var v V
@@ -282,7 +289,8 @@ func changing[V any](take client.Take, change func(*V) error) client.Take {
 	}
 }
 
-// PrepareServer creates the one server of the environment, and gives it an engine. The user must have approved that.
+// PrepareServer creates the server of a one-server environment if it is in a cloud, and installs Docker if necessary.
+// The user must have approved this.
 func (r *Application) PrepareServer(ctx context.Context) error {
 	if r.Machine != nil {
 		created, err := r.Machine.Create(ctx, r.Progress)
@@ -308,6 +316,7 @@ func (r *Application) PrepareServer(ctx context.Context) error {
 	return err
 }
 
+// installEngine installs or starts Docker on the server, and then reconnects.
 func (r *Application) installEngine(ctx context.Context) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -320,7 +329,7 @@ func (r *Application) installEngine(ctx context.Context) error {
 	_, err := r.conn.call(ctx, r.sudoPassword(), "docker")
 	err = errors.Join(err, r.tunnel.close())
 	r.tunnel = nil
-	r.ssh.reconnect(r.ssh.host) // an account gets a new group with its next login
+	r.ssh.reconnect(r.ssh.host) // the account only gets its new group at the next login
 
 	return err
 }
@@ -331,7 +340,7 @@ func (r *Application) Prepared(ctx context.Context) (bool, error) {
 	return stage == prepared, err
 }
 
-// Processor returns that of the one server, such as amd64; "" while that does not exist.
+// Processor returns the CPU architecture of the server, such as amd64, or "" while the server does not exist.
 func (r *Application) Processor(ctx context.Context) (string, error) {
 	_, err := r.detectStage(ctx)
 	r.mu.Lock()
@@ -339,7 +348,7 @@ func (r *Application) Processor(ctx context.Context) (string, error) {
 	return linuxbin.Processor(strings.TrimPrefix(r.state.System, "Linux ")), err
 }
 
-// Engine returns an address of the engine of the one server; "" until that is prepared.
+// Engine returns a local address of the server's container engine, or "" until the server is prepared.
 func (r *Application) Engine(ctx context.Context) (string, error) {
 	if stage, err := r.detectStage(ctx); err != nil || stage != prepared {
 		return "", err

@@ -20,18 +20,18 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
-// sshRunner runs commands with the program ssh of this system, so the keys, jump hosts and known hosts of the user
-// apply. One connection serves all calls.
+// sshRunner runs commands with the system's ssh program, so that the user's keys, jump hosts and known hosts apply. All
+// commands share one connection.
 type sshRunner struct {
-	quiet bool // ssh asks nothing, because the terminal shows something else
+	quiet bool // ssh must not prompt, because the terminal shows something else
 	host  environment.Host
-	dir   string // has the socket that all processes of ssh share; "" if they do not
+	dir   string // holds the control socket that the ssh processes share; "" if they do not
 
-	// uncompressed is set if most of what is sent is compressed already.
+	// uncompressed turns off the compression of ssh, because most of what is sent is already compressed.
 	uncompressed bool
 }
 
-// Connect returns a connection over SSH, which is made by the first command. Close must be called.
+// Connect returns an SSH connection, which is established by the first command. The caller must call Close.
 func Connect(h environment.Host, quiet bool) (*Connection, error) {
 	c := &sshRunner{host: h, quiet: quiet}
 
@@ -50,9 +50,10 @@ func Connect(h environment.Host, quiet bool) (*Connection, error) {
 
 func (c *sshRunner) String() string { return c.host.String() }
 
+// Run runs a command on the host through ssh, and waits for it to exit.
 func (c *sshRunner) Run(ctx context.Context, command []string, in io.Reader, out, complaints io.Writer) error {
 	options := []string{"-T"}
-	if _, tunnel := in.(net.Conn); tunnel { // all its complaints are shown, so a banner must not be among them
+	if _, tunnel := in.(net.Conn); tunnel { // a tunnel's whole stderr is shown, so it must not have a banner
 		options = append(options, sshargs.Options("LogLevel=ERROR")...)
 	}
 
@@ -62,7 +63,7 @@ func (c *sshRunner) Run(ctx context.Context, command []string, in io.Reader, out
 	cmd.Stderr = complaints
 
 	if in != nil {
-		pipe, err := cmd.StdinPipe() // Run would wait for the end of any other input
+		pipe, err := cmd.StdinPipe() // cmd.Run would wait for the end of any other kind of input
 		if err != nil {
 			return err
 		}
@@ -80,6 +81,7 @@ func (c *sshRunner) Run(ctx context.Context, command []string, in io.Reader, out
 	return nil
 }
 
+// Close closes the shared connection and removes its control socket.
 func (c *sshRunner) Close() {
 	if c.dir == "" {
 		return
@@ -88,7 +90,7 @@ func (c *sshRunner) Close() {
 	_ = os.RemoveAll(c.dir)
 }
 
-// ssh returns a call of ssh with more options. What follows the host comes from the caller.
+// sshCommand returns an ssh command for the host, with additional options. The caller appends the remote command.
 func (c *sshRunner) ssh(ctx context.Context, options ...string) *exec.Cmd {
 	// ConnectTimeout includes the first exchange with the server, see ssh_config(5).
 	network := []string{"ServerAliveInterval=10", "ConnectTimeout=20"}
@@ -100,7 +102,7 @@ func (c *sshRunner) ssh(ctx context.Context, options ...string) *exec.Cmd {
 	if c.quiet {
 		session = append(session, "BatchMode=yes")
 	}
-	if c.dir != "" { // a killed client leaves a connection that ends by itself
+	if c.dir != "" { // if the client is killed, the connection closes automatically
 		session = append(session, "ControlMaster=auto", "ControlPersist=30", "ControlPath="+filepath.Join(c.dir, "s"))
 	}
 
@@ -114,7 +116,8 @@ func (c *sshRunner) ssh(ctx context.Context, options ...string) *exec.Cmd {
 	)
 
 	cmd := exec.CommandContext(ctx, "ssh", args...)
-	cmd.WaitDelay = time.Second // before version 8.5, the process that keeps the connection keeps the output open too
+	// Before OpenSSH 8.5, the process that keeps the connection also keeps the output open.
+	cmd.WaitDelay = time.Second
 
 	if c.quiet {
 		noprompt.Set(cmd)
@@ -123,7 +126,7 @@ func (c *sshRunner) ssh(ctx context.Context, options ...string) *exec.Cmd {
 	return cmd
 }
 
-// reconnect makes the next command log in to a host. No command may run.
+// reconnect closes the shared connection, so that the next command logs in to h. No command may be running.
 func (c *sshRunner) reconnect(h environment.Host) {
 	c.disconnect()
 	c.host = h
@@ -131,14 +134,15 @@ func (c *sshRunner) reconnect(h environment.Host) {
 
 func (c *sshRunner) disconnect() {
 	if _, err := os.Stat(filepath.Join(c.dir, "s")); err == nil && c.dir != "" {
-		_ = c.ssh(context.Background(), "-O", "exit").Run() // it may have ended
+		_ = c.ssh(context.Background(), "-O", "exit").Run() // the connection may already be closed
 		_ = os.Remove(filepath.Join(c.dir, "s"))
 	}
 }
 
-// address returns the name or address that ssh connects to, which differs for an alias.
+// resolvedAddress returns the name or address that ssh really connects to, which differs from the host's name for an
+// alias.
 func (c *sshRunner) address(ctx context.Context) string {
-	settings, _ := c.ssh(ctx, "-G").Output() // the connection reports what is wrong with them
+	settings, _ := c.ssh(ctx, "-G").Output() // the connection reports any mistake in the configuration
 	for line := range strings.Lines(string(settings)) {
 		if name, ok := strings.CutPrefix(line, "hostname "); ok {
 			return strings.TrimSpace(name)
@@ -147,7 +151,8 @@ func (c *sshRunner) address(ctx context.Context) string {
 	return c.host.Name()
 }
 
-// forwardEngine returns a socket of this host that leads to the engine there, while the connection is open.
+// forwardEngine forwards a local socket to the container engine on the host, and returns its address. It works for as
+// long as the connection is open.
 func (c *sshRunner) forwardEngine(ctx context.Context) (address string, err error) {
 	socket := filepath.Join(c.dir, "engine")
 	if said, err := c.ssh(ctx, "-O", "forward", "-L", socket+":/var/run/docker.sock").CombinedOutput(); err != nil {

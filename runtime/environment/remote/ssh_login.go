@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
-// loginOptions returns the arguments of ssh for a login, see ssh_config(5).
+// loginOptions returns the ssh arguments for a login; see ssh_config(5).
 func loginOptions(l environment.Login) []string {
 	var options []string
 	unlisted := []string{"UserKnownHostsFile=/dev/null", "GlobalKnownHostsFile=/dev/null"}
@@ -36,7 +36,8 @@ func loginOptions(l environment.Login) []string {
 	return args
 }
 
-// pinCommand returns a command that prints a line of known hosts for a public key, or for the key with a fingerprint.
+// pinCommand returns a KnownHostsCommand that prints a known_hosts line for the pinned key. pin is a public key or its
+// fingerprint.
 func pinCommand(pin string) string {
 	words := strings.FieldsFunc(pin, func(r rune) bool { return r <= ' ' || strings.ContainsRune(`"'\%$`, r) })
 	if len(words) > 1 {

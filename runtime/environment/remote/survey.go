@@ -15,21 +15,23 @@ type engineState string
 
 const (
 	engineAnswers engineState = "answers"
-	engineClosed  engineState = "closed" // it is stopped, or refuses the account
+	engineClosed  engineState = "closed" // Docker is stopped, or refuses the account
 	engineAbsent  engineState = "absent"
 )
 
-// survey describes a server before its first push.
+// serverSurvey describes a server before its first push.
 type survey struct {
 	system, processor, account string
-	memory, disk               int // in MiB; the free space where the engine has its files
+	memory, disk               int // in MiB; disk is the free space where the engine has its files
 	engine                     engineState
-	root, apt, systemd         bool // root is also set with sudo
-	triedPassword              bool // sudo got one
+	root, apt, systemd         bool // root is also set if sudo works
+	triedPassword              bool // sudo was given a password
 	ports                      []string
-	lease                      string // of the machine that it is for a manager elsewhere, as JSON
+	// lease is set, as JSON, if the server is already a machine of a manager elsewhere.
+	lease string
 }
 
+// parseSurvey parses the output of the command survey of host.sh.
 func surveyOf(said map[string]string) survey {
 	memory, _ := strconv.Atoi(said["memory"]) // 0 stands for unknown
 	disk, _ := strconv.Atoi(said["disk"])
@@ -56,13 +58,13 @@ func surveyOf(said map[string]string) survey {
 	return s
 }
 
-// What a server needs at least, in MiB. One of 1 GiB reports about 900.
+// These are the minimum resources of a server, in MiB. A server with 1 GiB of memory reports about 900.
 const (
 	minMemory = 850
 	minDisk   = 2048
 )
 
-// review returns what a plan says about the server. https is set if that needs the port 443 too.
+// review returns what a plan says about the server. https is set if the application also needs port 443.
 func (s survey) review(host string, https bool) (r MachineReview) {
 	r.Lines = []planline.Line{planline.Notef("the server %s has %s on %s, %d MiB of memory, %.1f GiB of free disk",
 		host, cmp.Or(s.system, "Linux"), s.processor, s.memory, float64(s.disk)/1024)}
@@ -91,7 +93,7 @@ func (s survey) review(host string, https bool) (r MachineReview) {
 		r.Lines = append(r.Lines, installation())
 	}
 
-	for _, port := range []string{"80", "443"} { // with an engine, our proxy may have them
+	for _, port := range []string{"80", "443"} { // if there is an engine, our own proxy may be using them
 		if s.engine == engineAbsent && slices.Contains(s.ports, port) && (https || port == "80") {
 			refuse("another program has the port %s of the server; sudo ss -ltnp names it there", port)
 		}
@@ -100,6 +102,7 @@ func (s survey) review(host string, https bool) (r MachineReview) {
 	return r
 }
 
+// installationLine returns the line of a plan that announces the installation of Docker.
 func installation() planline.Line {
 	return planline.Preparationf("install Docker from the server's distribution, and start the manager with the server")
 }

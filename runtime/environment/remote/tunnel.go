@@ -20,7 +20,7 @@ type tunnel struct {
 	wait func() error
 }
 
-// close ends the gateway, and returns what that complained of. A nil tunnel is closed.
+// close stops the gateway, and returns its error. t may be nil.
 func (t *tunnel) close() error {
 	if t == nil {
 		return nil
@@ -29,13 +29,15 @@ func (t *tunnel) close() error {
 	return t.wait()
 }
 
-// Client returns a client whose requests go through the tunnel. Before each, the host gets what that needs: this
-// program, the files, access to the hosts.
+// Client returns a client whose requests go through the tunnel. Before each request, the host is given what the request
+// needs: this program, the files, and access to the other hosts.
 func (r *Application) Client() *client.Client {
 	caller := api.Caller{Protected: r.env.Protected, Folder: folderID(r.Dir)}
 	return &client.Client{Transport: r.guardMoves(r.send), Caller: caller}
 }
 
+// send is the client's Transport. It answers a request locally or prepares the host and forwards the request.
+// Afterwards it does the follow-up work on the host, such as uninstalling after a removal.
 func (r *Application) send(ctx context.Context, request client.Request, take client.Take) error {
 	if done, err := r.withoutPod(ctx, request, take); done {
 		return err
@@ -70,7 +72,8 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 		err = i18n.Errorf("%w; to allow that, run %s", err, r.CommandLine("trust add"))
 	}
 
-	if e, ok := errors.AsType[*api.Error](err); ok && e == api.ErrEnded && t != nil { // not a line of the gateway
+	// This exact value comes from the transport, and not from a response of the gateway.
+	if e, ok := errors.AsType[*api.Error](err); ok && e == api.ErrEnded && t != nil {
 		r.broken = true
 		return i18n.Errorf("ask %s: %w: %v", r.conn, client.ErrConnection, cmp.Or(t.close(), io.EOF))
 	}
@@ -108,13 +111,15 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 	return err
 }
 
-// notDeployed returns api.ErrNoDeployment with the folder of the user, which the gateway does not know.
+// notDeployedError returns api.ErrNoDeployment with advice that names the user's folder, which the gateway does not
+// know.
 func (r *Application) notDeployed() error {
 	return i18n.Errorf("find %q: %w; to deploy it: %s",
 		r.name+"@"+r.env.Name, api.ErrNoDeployment, environment.PushCommand(r.Dir, r.env.Name))
 }
 
-// prepare gives the host what a request needs. One that only looks changes nothing of a deployment.
+// prepareHost gives the host what a request needs, and returns the tunnel. It may also complete the request's
+// parameters. A request that only reads changes nothing of a deployment.
 func (r *Application) prepare(ctx context.Context, request client.Request) (*tunnel, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -156,7 +161,8 @@ func (r *Application) prepare(ctx context.Context, request client.Request) (*tun
 	return r.tunnel, err
 }
 
-// open starts the gateway unless it runs. Unless installs is set, a host without any program has no deployment.
+// openTunnel starts the gateway on the host, unless it is already running. If the host has no program and installs is
+// not set, it returns api.ErrNoDeployment instead of installing one.
 func (r *Application) open(ctx context.Context, installs bool) (err error) {
 	if r.tunnel != nil {
 		return nil
@@ -195,14 +201,15 @@ func (r *Application) open(ctx context.Context, installs bool) (err error) {
 	return err
 }
 
-// absent reports whether the gateway says that the application is not deployed. No answer is not enough.
+// isNotDeployed reports whether the gateway says that the application is not deployed. It is false if the gateway does
+// not answer.
 func (r *Application) absent(ctx context.Context) bool {
 	_, err := client.Get(ctx, r.tunnel.Client, api.GetApplications, api.None{})
 	return errors.Is(err, api.ErrNoDeployment)
 }
 
-// Lend gives the host the files for requests that need no deployment, and with admit access to the hosts. If nothing is
-// deployed, takeBack removes all that again.
+// Lend temporarily gives the host the application's files, for requests that need no deployment. If admit is set, it
+// also gives the manager access to the other hosts. takeBack removes all of that again if nothing is deployed.
 func (r *Application) Lend(ctx context.Context, admit bool) (takeBack func(context.Context) error, err error) {
 	stage, err := r.detectStage(ctx)
 	if err != nil {
@@ -213,7 +220,7 @@ func (r *Application) Lend(ctx context.Context, admit bool) (takeBack func(conte
 	defer r.mu.Unlock()
 
 	r.lent = r.Pod != nil && r.tunnel == nil
-	if !r.lent && stage != uncreated { // a request may do without the pod
+	if !r.lent && stage != uncreated { // a request may not need the pod
 		if err := r.open(ctx, true); err != nil {
 			return nil, err
 		}

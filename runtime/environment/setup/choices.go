@@ -9,11 +9,12 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// maxChoices is how many choices an error lists.
+// maxChoices limits the number of choices that an error lists.
 const maxChoices = 5
 
-// explain returns the text for the error of a handler about a question. If the answer is refused and is none of the
-// choices, these replace the advice of the handler, which is about a file that does not exist yet.
+// explainRefusal returns the message for a handler's error about a question. If the handler refused an answer that is
+// not one of the choices, the message lists choices instead of the handler's advice, which is about a file that does
+// not exist yet.
 func (a Application) explain(q target.Question, err error) string {
 	e, ok := errors.AsType[*target.Error](err)
 	var values []string

@@ -18,7 +18,8 @@ func (k Kind) isCluster() bool {
 	return h.IsCluster()
 }
 
-// clusterImages reports whether a kind is a cluster that would run images of the model, and whether one is built.
+// clusterImages reports whether k is a cluster that would run images of the model, and whether any of these images is
+// built.
 func (a Application) clusterImages(k Kind) (some, built bool) {
 	if !k.isCluster() {
 		return false, false
@@ -43,7 +44,7 @@ func (a Application) clusterQuestions(k Kind, own target.Answers) []target.Quest
 	return nil
 }
 
-// registryName matches the name of an image without its last part (the grammar in distribution/reference).
+// registryName matches an image name without its last part (see the grammar in distribution/reference).
 var registryName = regexp.MustCompile(
 	`^(\w[\w.-]*|\[[0-9a-fA-F:]+\])(:\d+)?(/[a-z0-9]+(([._]|__|-+)[a-z0-9]+)*)*/?$`)
 
@@ -55,7 +56,7 @@ func (a Application) checkRegistry(d Draft) error {
 	return nil
 }
 
-// describeCluster says what a cluster lacks.
+// describeCluster returns a warning for the summary if a cluster needs a registry and has none.
 func (a Application) describeCluster(d Draft) []string {
 	if _, built := a.clusterImages(d.Kind); built && d.Value(TopicRegistry) == "" {
 		return []string{a.translate("The model builds images: without a registry, a push will be refused.")}

@@ -16,18 +16,18 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Draft is an environment that is not written yet. One with only its Kind is the first argument of Propose.
+// Draft is an environment that has not been written yet. For the first call to Propose, only its Kind is needed.
 type Draft struct {
 	Kind Kind
-	// Reviewed is set if a user sees the defaults before they are written. Otherwise the manager of hosts stays local,
-	// because scripts rely on that.
+	// Reviewed is set if a user sees the defaults before they are written. Otherwise the manager of SSH hosts stays
+	// local by default, because scripts rely on that.
 	Reviewed bool
-	// OffersProtection adds a field for TopicProtected, even without an answer.
+	// OffersProtection adds a field for TopicProtected, even if there is no answer to it.
 	OffersProtection bool
 	Fields           []Field
-	// Summary says what it costs, when it ends and who reaches it. It is nil while Err is set.
+	// Summary says what the environment costs, when it expires and who can reach it. It is nil while Err is set.
 	Summary []string
-	// Err is why it cannot be written. It is a *Mistake if a field can be named.
+	// Err is the reason why the draft cannot be written. It is a *Mistake if a specific field is at fault.
 	Err error
 
 	offer  *offer
@@ -35,13 +35,13 @@ type Draft struct {
 	layout string // see layoutOf
 }
 
-// Field is a question with its words.
+// Field is a question with its translated label and hint.
 type Field struct {
 	target.Question
 	Label, Hint string
 }
 
-// Shown returns the value for a screen, which never is a password, and what the account says of it.
+// Shown returns the value to display, with a password masked, and the detail that the provider gives for that value.
 func (f Field) Shown() (value, detail string) {
 	if f.Topic == target.TopicPassword && f.Value != "" {
 		return "********", ""
@@ -56,7 +56,7 @@ func (f Field) Shown() (value, detail string) {
 	return f.Value, ""
 }
 
-// Value returns the answer to a question, or its default; "" if it is not asked.
+// Value returns the answer to a question or its default, and "" if the question is not asked.
 func (d Draft) Value(topic target.Topic) string {
 	f, _ := d.Field(topic)
 	return f.Value
@@ -72,7 +72,7 @@ func (d Draft) Field(topic target.Topic) (Field, bool) {
 
 func (d Draft) oneServer() bool { return d.layout == OneServer }
 
-// manager returns the host of the manager that the file names; "" for none.
+// managerHost returns the manager's host that the file will name, or "" for a local manager.
 func (d Draft) manager() string {
 	if manager := d.Value(TopicManager); !strings.EqualFold(manager, config.LocalManager) {
 		return manager
@@ -80,17 +80,17 @@ func (d Draft) manager() string {
 	return ""
 }
 
-// offer is what the provider has said to some answers.
+// offer is the provider's response to a set of answers.
 type offer struct {
 	answers target.Answers
 	target.Proposal
 	err          error
 	oneServer    bool
-	quote, other quote // other is for the layout that is not chosen
+	quote, other quote // otherQuote is for the layout that is not chosen
 }
 
-// Propose returns the draft for some answers. It only reads. The provider is asked again unless it has accepted the
-// same answers for the last draft.
+// Propose returns the draft for a set of answers. It changes nothing. The provider is asked again, unless it has
+// accepted the same answers for the last draft.
 func (a Application) Propose(ctx context.Context, last Draft, answers target.Answers) Draft {
 	d := Draft{Kind: last.Kind, Reviewed: last.Reviewed, offer: last.offer, demand: a.demandOn(last.Kind)}
 	d.OffersProtection = last.OffersProtection
@@ -144,7 +144,8 @@ func (a Application) Propose(ctx context.Context, last Draft, answers target.Ans
 	return d
 }
 
-// ask asks the handler of a kind for a target, and for its prices once it is complete.
+// requestOffer asks the handler of the draft's kind to propose a target and, once the target is complete, fetches its
+// prices.
 func (a Application) ask(ctx context.Context, d Draft, answers target.Answers) *offer {
 	k := d.Kind
 	handler, release := a.open(k.Handler)
@@ -174,7 +175,8 @@ func (a Application) ask(ctx context.Context, d Draft, answers target.Answers) *
 	return o
 }
 
-// withDebian returns a copy of some answers. It asks for Debian 12 if a recipe has a package of only that release.
+// withDebianRelease returns a copy of the answers. The copy asks for Debian 12 if a recipe needs a package that only
+// that release has.
 func (a Application) withDebian(answers target.Answers) target.Answers {
 	all := target.Answers{}
 	maps.Copy(all, answers)
@@ -189,9 +191,11 @@ func (a Application) withDebian(answers target.Answers) target.Answers {
 	return all
 }
 
+// isUnanswered reports whether a required question has no answer.
 func isMissing(q target.Question) bool { return q.Value == "" && !q.Optional }
 
-// checkReferences refuses a name from the account that would run a command or read a file as a part of a target.
+// checkReferences rejects a value from the provider's account that would run a command or read a file when it is used
+// in a target.
 func (a Application) checkReferences(o *offer) error {
 	typed := slices.Collect(maps.Values(o.answers))
 	for _, s := range o.Settings {
@@ -204,7 +208,7 @@ func (a Application) checkReferences(o *offer) error {
 	return nil
 }
 
-// ownQuestions returns the questions that follow those of the handler, with their defaults.
+// ownQuestions returns the questions that this package asks after the handler's questions, with their defaults.
 func (a Application) ownQuestions(d Draft, own target.Answers) []target.Question {
 	k := d.Kind
 	manager := target.Question{Topic: TopicManager, Value: cmp.Or(d.offer.Manager, config.LocalManager)}
@@ -239,7 +243,7 @@ func (a Application) ownQuestions(d Draft, own target.Answers) []target.Question
 	return slices.Insert(questions, 0, allow)
 }
 
-// check returns why a draft cannot be written, otherwise the warnings about its files.
+// checkDraft returns an error if a draft cannot be written, and otherwise the warnings about its files.
 func (a Application) check(d Draft, own target.Answers) (warnings []string, err error) {
 	if err := cmp.Or(a.CheckName(d.Value(TopicName)), a.checkOffer(d), a.checkLayout(d, own)); err != nil {
 		return nil, err
@@ -260,7 +264,7 @@ func (a Application) check(d Draft, own target.Answers) (warnings []string, err 
 	return a.checkFiles(d)
 }
 
-// checkOffer returns the error of the handler, or the first question without an answer.
+// checkOffer returns the handler's error, or an error for the first question without an answer.
 func (a Application) checkOffer(d Draft) error {
 	o := d.offer
 	missing := slices.IndexFunc(o.Questions, isMissing)
@@ -280,7 +284,7 @@ func (a Application) checkOffer(d Draft) error {
 	return nil
 }
 
-// summary says what a draft costs, when it ends and who reaches it.
+// summaryLines says what a draft costs, when it expires and who can reach it.
 func (a Application) summary(d Draft) (lines []string) {
 	if d.Kind.isCloud() {
 		lines = a.describeQuote(d.offer.quote)
@@ -296,7 +300,7 @@ func (a Application) summary(d Draft) (lines []string) {
 			a.translate("It is destroyed %s after the first push, with the data on its machines.", end))
 	}
 
-	switch networks, _ := targetkeys.ParseAllow(d.Value(TopicAllow)); { // check has parsed them
+	switch networks, _ := targetkeys.ParseAllow(d.Value(TopicAllow)); { // checkDraft has validated them
 	case !d.Kind.hasFirewall():
 	case networks[0].Bits() == 0:
 		lines = append(lines, a.translate("SSH and the published ports are open to every address."))

@@ -22,11 +22,11 @@ import (
 // fetchTimeout limits the wait for prices, because an environment works without them.
 const fetchTimeout = 30 * time.Second
 
-// quote is what the machines of one handler cost.
+// quote describes what the machines of one handler cost.
 type quote struct {
 	handler   string
 	oneServer bool
-	machines  [][]target.Part // the parts of each
+	machines  [][]target.Part // the billed parts of each machine
 	modelErr  error           // why the machines are not known
 	fetches   bool            // the provider publishes prices
 	prices    target.Prices
@@ -56,7 +56,8 @@ func (a Application) quoteProposal(
 	return a.quote(ctx, handler, k.Handler, keys, oneServer)
 }
 
-// quote fetches the prices for the targets of an environment that have one handler.
+// fetchQuote determines the machines of those targets of an environment that use the named handler, and fetches their
+// prices.
 func (a Application) quote(
 	ctx context.Context, handler target.Proposer, name string, targets map[string]string, oneServer bool,
 ) quote {
@@ -105,7 +106,8 @@ func (a Application) quote(
 	return q
 }
 
-// usualParts returns the parts of a machine of a target with a volume, so that the price of a later volume is known.
+// typicalParts returns the billed parts of a machine of a target, including a volume, so that the price is known if a
+// volume is added later.
 func usualParts(handler target.Proposer, keys map[string]string) []target.Part {
 	priced, ok := handler.(target.Priced)
 	if !ok {
@@ -120,7 +122,8 @@ func usualParts(handler target.Proposer, keys map[string]string) []target.Part {
 	return priced.Parts(keys)
 }
 
-// unpriced returns the usual parts of a target and those of the machines at its place, unless they have a price.
+// unpricedParts returns the parts that have no price yet, among the typical parts of a target and the parts of the
+// machines in the same place.
 func (q quote) unpriced(usual []target.Part) (parts []target.Part) {
 	for _, p := range slices.Concat(slices.Concat(q.machines...), usual) {
 		_, known := q.prices.Of[p]
@@ -133,10 +136,10 @@ func (q quote) unpriced(usual []target.Part) (parts []target.Part) {
 	return parts
 }
 
-// partsReader asks once for the parts of equal machines.
+// partsReader determines the billed parts of machines, and asks the handler only once for equal machines.
 type partsReader struct {
 	handler target.Proposer
-	known   map[string][]target.Part // by the printed properties
+	known   map[string][]target.Part // keyed by the formatted properties
 }
 
 func (r partsReader) partsOf(ctx context.Context, machine map[string]string) []target.Part {
@@ -158,7 +161,7 @@ func (r partsReader) partsOf(ctx context.Context, machine map[string]string) []t
 	return r.known[id]
 }
 
-// billOf returns what the machines cost with the prices that the file will have.
+// billOf returns what the machines cost, using the prices that the price file will have.
 func (a Application) billOf(q quote) (price.Bill, error) {
 	table, err := price.Read(a.files(), q.handler)
 	if err == nil {
@@ -173,7 +176,7 @@ func (a Application) billOf(q quote) (price.Bill, error) {
 	return bill, err
 }
 
-// describeQuote says what the machines cost.
+// describeQuote returns the lines that say what the machines cost, and why prices are missing.
 func (a Application) describeQuote(q quote) []string {
 	bill, err := a.billOf(q)
 	lines := []string{a.describeBill(q, bill)}
@@ -211,7 +214,7 @@ func (a Application) describeBill(q quote, b price.Bill) string {
 	return a.translate("%s: %s an hour, %s a month (prices of %s).", machines, hour, month, b.Date)
 }
 
-// pricesUnused says why fetched prices do not get into their file.
+// pricesNotStoredError says why fetched prices cannot be written to their file.
 func (a Application) pricesUnused(q quote, err error) error {
 	file := config.Path(price.Folder, q.handler)
 	if other, ok := errors.AsType[price.OtherCurrency](err); ok {
@@ -221,7 +224,7 @@ func (a Application) pricesUnused(q quote, err error) error {
 	return a.errorf("%s is not changed: %s", file, properties.Message(err, a.Language))
 }
 
-// storePrices writes the fetched prices, and returns their file; "" if there are none.
+// storePrices writes the fetched prices, and returns the path of their file. It returns "" if there are no prices.
 func (a Application) storePrices(q quote) (file string, err error) {
 	if len(q.prices.Of) == 0 {
 		return "", nil
@@ -238,8 +241,8 @@ func (a Application) storePrices(q quote) (file string, err error) {
 	return config.Path(price.Folder, q.handler), nil
 }
 
-// FetchPrices fetches the prices for an environment again. The notes say what it costs. The changes also count after
-// an error, which says that prices are missing.
+// FetchPrices fetches the prices for an environment again, and stores them. The notes say what the environment costs.
+// The changes are valid even after an error, which says that prices are missing.
 func (a Application) FetchPrices(ctx context.Context, name string) (c Changes, err error) {
 	e, err := environment.Read(a.Dir, name)
 	if err != nil {
@@ -263,7 +266,7 @@ func (a Application) FetchPrices(ctx context.Context, name string) (c Changes, e
 	return c, err
 }
 
-// cloudsOf returns the handlers of the targets of an environment that are clouds.
+// cloudsOf returns the names of the cloud handlers that the targets of an environment use.
 func cloudsOf(targets map[string]string) (names []string) {
 	for _, keys := range target.Each(targets) {
 		if h, _ := targetkeys.Find(keys["handler"]); h.IsCloud() && !slices.Contains(names, h.Name) {
@@ -273,7 +276,7 @@ func cloudsOf(targets map[string]string) (names []string) {
 	return names
 }
 
-// refresh is FetchPrices for one handler.
+// refreshPrices does the work of FetchPrices for one handler, and adds the results to c.
 func (a Application) refresh(
 	ctx context.Context, name string, targets map[string]string, oneServer bool, c *Changes,
 ) error {

@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// TopicProtected asks whether commands that stop or remove the environment need its name.
+// TopicProtected asks whether commands that stop or remove the environment must be confirmed with its name.
 const TopicProtected target.Topic = config.KeyProtected
 
 var (

@@ -16,10 +16,11 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Files returns the file of an environment, then those of its targets that exist, then its rollout file if any.
+// Files returns the file of an environment, followed by the files of its existing targets, and by its rollout file if
+// it has one.
 func (a Application) Files(name string) []string {
 	files := []string{config.Path(config.Environments, name)}
-	e, _ := config.ReadEnvironment(a.files(), name) // one that cannot be read names no targets
+	e, _ := config.ReadEnvironment(a.files(), name) // an unreadable environment names no targets
 	for _, t := range slices.Compact(slices.Sorted(maps.Values(e.Targets))) {
 		files = append(files, config.Path(config.Targets, t))
 	}
@@ -31,8 +32,8 @@ func (a Application) Files(name string) []string {
 	return files
 }
 
-// Remove deletes the files of an environment, and the targets that no other one uses. It refuses while the application
-// is deployed there or has leftovers there, because the files are the way to remove those.
+// Remove deletes the files of an environment, and the targets that no other environment uses. It refuses while the
+// application is deployed there or has leftovers there, because the files are needed to remove those.
 func (a Application) Remove(ctx context.Context, name string) (c Changes, err error) {
 	if _, err := environment.Open(a.Dir, name); !slices.Contains(environment.List(a.Dir), name) {
 		return c, err
@@ -58,7 +59,7 @@ func (a Application) Remove(ctx context.Context, name string) (c Changes, err er
 			continue
 		}
 
-		text, _ := os.ReadFile(a.path(file)) // it only adds a note
+		text, _ := os.ReadFile(a.path(file)) // only needed for a note
 
 		if err := os.Remove(a.path(file)); err != nil {
 			return c, err
@@ -93,7 +94,7 @@ func (a Application) checkUnused(ctx context.Context, name string) (notes []stri
 		return nil, &Mistake{Err: ErrDeployed, text: a.translate("%s is deployed: destroy it first", name)}
 	}
 
-	e, _ := environment.Open(a.Dir, name) // Deployed has opened it
+	e, _ := environment.Open(a.Dir, name) // Deployed has already opened it
 	targets := ProviderOf(e)
 	if h, _ := targetkeys.Find(target.For(targets, "", "")["handler"]); cloudsOf(targets) == nil && !h.IsCluster() {
 		return nil, nil

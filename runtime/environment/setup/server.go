@@ -20,16 +20,18 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// The answers to TopicLayout. Each is also a flag.
+// These are the answers to TopicLayout: all machines on one server, or one server for each machine. Each answer is also
+// a flag.
 const (
 	OneServer   = targetkeys.OneServer
 	MachineEach = "machine-each"
 )
 
-// demand is what a model asks of its environment.
+// modelSize counts the machines and the image instances of a model.
 type demand struct{ machines, images int }
 
-// demandOn returns the demand of the application. A model with severe problems has no machines.
+// measureModel returns the size of the application's model, or zero for a kind without a choice of layout. A model with
+// severe problems has no machines.
 func (a Application) demandOn(k Kind) (n demand) {
 	if !k.offersServer() {
 		return n
@@ -48,16 +50,17 @@ func (a Application) demandOn(k Kind) (n demand) {
 	return n
 }
 
-// memory estimates the MiB that one server needs. An image counts twice, because nothing is known of its program.
+// memory estimates the memory that a single server needs, in MiB. An image counts twice, because nothing is known about
+// its program.
 func (n demand) memory() int {
 	const system, each = 512, 256
 	return system + each*(n.machines+n.images)
 }
 
-// offersServer reports whether the user is asked for the layout.
+// offersServer reports whether the user can choose the layout for this kind.
 func (k Kind) offersServer() bool { return k.isCloud() || k.Name == "ssh" }
 
-// layoutOf returns the answer to TopicLayout, or its default; "" if it is not asked.
+// layoutOf returns the answer to TopicLayout or its default, and "" if the question is not asked.
 func layoutOf(k Kind, n demand, own target.Answers, hostList string) string {
 	hosts, _ := targetkeys.ParseHosts(hostList) // the handler reports an error
 	switch {
@@ -76,7 +79,7 @@ func layoutOf(k Kind, n demand, own target.Answers, hostList string) string {
 	return MachineEach
 }
 
-// layoutQuestions returns the question for the layout, and those that only one server has.
+// layoutQuestions returns the question about the layout, and the questions that only apply to one server.
 func (a Application) layoutQuestions(layout string) []target.Question {
 	q := target.Question{Topic: TopicLayout, Value: layout, Choices: []target.Choice{
 		{Value: OneServer, Detail: a.translate("all machines are containers on one server")},
@@ -93,7 +96,7 @@ func (a Application) layoutQuestions(layout string) []target.Question {
 	return []target.Question{q}
 }
 
-// Answer sets an answer. Another layout drops the answers whose questions go away with it.
+// Answer sets an answer. Changing the layout also drops the answers to the questions that the new layout does not ask.
 func Answer(answers target.Answers, topic target.Topic, value string) {
 	answers[topic] = value
 	switch layout := strings.ToLower(strings.TrimSpace(value)); {
@@ -106,7 +109,7 @@ func Answer(answers target.Answers, topic target.Topic, value string) {
 	}
 }
 
-// Flag returns the words of env add that give the answer.
+// Flag returns the arguments of roboconf env add that give this answer.
 func (f Field) Flag() []string {
 	if f.Topic == TopicLayout {
 		return []string{"--" + strings.ToLower(f.Value)}
@@ -114,7 +117,8 @@ func (f Field) Flag() []string {
 	return []string{"--" + string(f.Topic), f.Value}
 }
 
-// plainDomains returns a list of names without what an address in a browser has around them.
+// plainDomains normalizes a list of domain names. It removes duplicates, and the scheme and the trailing slash of names
+// that were copied from a browser.
 func plainDomains(text string) string {
 	var names []string
 	for name := range strings.FieldsSeq(strings.ReplaceAll(strings.ToLower(text), ",", " ")) {
@@ -134,7 +138,7 @@ func plainDomains(text string) string {
 
 var domainName = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z0-9]([a-z0-9-]*[a-z0-9])?$`)
 
-// checkLayout returns the first answer that does not fit the layout.
+// checkLayout returns an error for the first answer that does not fit the layout.
 func (a Application) checkLayout(d Draft, own target.Answers) error {
 	switch d.layout {
 	case OneServer:
@@ -157,6 +161,7 @@ func (a Application) checkLayout(d Draft, own target.Answers) error {
 	return nil
 }
 
+// checkServer validates the answers for the one-server layout.
 func (a Application) checkServer(d Draft, own target.Answers) error {
 	switch hosts := d.hosts(); {
 	case len(hosts) > 1 && d.demand.images > 0:
@@ -185,7 +190,8 @@ func (a Application) checkServer(d Draft, own target.Answers) error {
 	return a.checkBackup(own[TopicBackup])
 }
 
-// checkBackup refuses a place that a plan would refuse. The error does not repeat it, because it may have a password.
+// checkBackup rejects a backup location that a plan would reject. The error does not repeat the location, because it
+// may contain a password.
 func (a Application) checkBackup(place string) error {
 	if place == "" || a.IsBackupPlace(place) {
 		return nil
@@ -199,13 +205,13 @@ func (a Application) checkBackup(place string) error {
 	return a.mistake(TopicBackup, "write sftp://USER@HOST/DIR, s3://HOST/BUCKET or /DIR, without a password")
 }
 
-// hosts returns those of the answers; none if the list is wrong, which the handler reports.
+// hosts returns the SSH hosts in the answers. It returns none if the list is invalid, which the handler reports.
 func (d Draft) hosts() []targetkeys.SSHHost {
 	hosts, _ := targetkeys.ParseHosts(d.offer.answers[target.TopicHosts])
 	return hosts
 }
 
-// firstHost returns the first host as the place of a manager; "" if there is none.
+// firstHost returns the first SSH host as the address of a manager, or "" if there is none.
 func (d Draft) firstHost() string {
 	hosts := d.hosts()
 	if len(hosts) == 0 {
@@ -213,7 +219,7 @@ func (d Draft) firstHost() string {
 	}
 
 	address := hosts[0].Address()
-	if !hosts[0].HasPort { // the configuration of ssh may have another one
+	if !hosts[0].HasPort { // the ssh configuration may specify another port
 		address = strings.TrimSuffix(address, ":"+hosts[0].Port)
 	}
 
@@ -224,7 +230,7 @@ func (d Draft) firstHost() string {
 	return "ssh://" + address
 }
 
-// sized returns a copy of some answers that asks for enough memory.
+// withMemory returns a copy of the answers. For one server, the copy asks for enough memory for the model.
 func (n demand) sized(answers target.Answers, oneServer bool) target.Answers {
 	all := maps.Clone(answers)
 	if oneServer {
@@ -233,7 +239,7 @@ func (n demand) sized(answers target.Answers, oneServer bool) target.Answers {
 	return all
 }
 
-// quoteOther returns what the layout that is not chosen would cost.
+// quoteOtherLayout returns what the layout that is not chosen would cost.
 func (a Application) quoteOther(ctx context.Context, handler target.Proposer, d Draft, o *offer) quote {
 	p, answers := o.Proposal, a.withDebian(o.answers)
 	if answers[target.TopicSize] == "" && d.demand.memory() > answers.Memory() {
@@ -248,10 +254,10 @@ func (a Application) quoteOther(ctx context.Context, handler target.Proposer, d 
 	return a.quoteProposal(ctx, handler, d.Kind, p.Settings, !o.oneServer)
 }
 
-// describeOther says what the other layout would cost.
+// describeOtherLayout says what the layout that is not chosen would cost.
 func (a Application) describeOther(d Draft) (lines []string) {
 	if other := d.offer.other; len(other.machines) > 0 {
-		bill, _ := a.billOf(other) // the line of the chosen layout has the error
+		bill, _ := a.billOf(other) // the line for the chosen layout reports the error
 		if month := monthly(bill); month != "" && other.oneServer {
 			lines = append(lines, a.translate("With one-server: %s.", month))
 		} else if month != "" {
@@ -262,7 +268,7 @@ func (a Application) describeOther(d Draft) (lines []string) {
 	return lines
 }
 
-// describeLayout says what the chosen layout lacks.
+// describeLayout returns the warnings about what the chosen layout lacks.
 func (a Application) describeLayout(d Draft) (lines []string) {
 	if d.oneServer() {
 		if d.Value(TopicDomain) == "" {
@@ -291,7 +297,7 @@ func (a Application) describeLayout(d Draft) (lines []string) {
 	return lines
 }
 
-// monthly says what a bill is in a month; "" if that is not known.
+// monthlyPriceText says what a bill amounts to per month, or returns "" if that is not known.
 func monthly(b price.Bill) i18n.Text {
 	switch amount := fmt.Sprintf("%.2f %s", b.Month, b.Currency); {
 	case b.Month == 0:
@@ -303,11 +309,11 @@ func monthly(b price.Bill) i18n.Text {
 	}
 }
 
-// Server describes the one server of an environment for a list.
+// Server describes the server of a one-server environment, for a list.
 type Server struct {
 	Host    string    `json:"host,omitempty"`    // as for ssh, if the files name it
-	Address string    `json:"address,omitempty"` // of the application, if it has a domain
-	Price   i18n.Text `json:"price,omitempty"`   // in words, by the stored prices
+	Address string    `json:"address,omitempty"` // the application's URL, if it has a domain
+	Price   i18n.Text `json:"price,omitempty"`   // in words, based on the stored prices
 }
 
 // Words describes the server in one line.
@@ -315,7 +321,8 @@ func (s Server) Words() i18n.Text {
 	return i18n.Join(", ", "one server", i18n.Raw(s.Host), i18n.Raw(s.Address), s.Price)
 }
 
-// ServerOf describes the server of an environment by its files; nil if it has none. It sends no request.
+// ServerOf describes the server of an environment from its files, without any request. It returns nil unless the
+// environment is one-server.
 func (a Application) ServerOf(e environment.Environment) *Server {
 	if !e.OneServer() {
 		return nil
@@ -344,7 +351,8 @@ func (a Application) ServerOf(e environment.Environment) *Server {
 	return s
 }
 
-// ProviderOf returns the properties of the targets that the files of an environment name.
+// ProviderOf returns the properties of the targets as the files of an environment name them. For one server, they
+// describe the server rather than its containers.
 func ProviderOf(e environment.Environment) map[string]string {
 	if e.Server != nil {
 		return e.Server
@@ -352,7 +360,7 @@ func ProviderOf(e environment.Environment) map[string]string {
 	return e.Target
 }
 
-// writeServer adds the lines of one server.
+// writeServer adds the lines of a one-server environment.
 func (t *text) writeServer(d Draft) {
 	t.section("The target provides one server. It runs the manager, and all machines as containers.")
 	t.set(targetkeys.OneServer, "true")

@@ -1,6 +1,6 @@
-// Package setup maintains the files of environments for their user.
+// Package setup adds, updates or removes the files of environments on behalf of the user.
 //
-// It turns what a handler proposes into a target, an environment and prices. The command and the terminal share it.
+// It turns a handler's proposal into a target, an environment and prices. The command and the terminal share it.
 package setup
 
 import (
@@ -29,26 +29,28 @@ type Application struct {
 	Language diag.Language
 	Now      func() time.Time
 	Secrets  Secrets
-	// Open returns a new handler by its name; nil if there is none. Its method Close is called, if it has one.
+	// Open returns a new handler by its name, or nil if there is none. If the handler has a Close method, that is
+	// called after use.
 	Open func(handler string) target.Proposer
-	// Resolve replaces the references in the properties of a target of an environment; "" for a new one.
+	// Resolve replaces the references in the properties of an environment's target. environment is "" for a new
+	// environment.
 	Resolve func(environment string, properties map[string]string) (map[string]string, error)
 	// Machines returns the properties that each machine of the model has with the targets of an environment.
 	Machines func(targets map[string]string) ([]map[string]string, error)
-	// IsBackupPlace reports whether an address has the syntax of a place for backups.
+	// IsBackupPlace reports whether an address has the syntax of a backup location.
 	IsBackupPlace func(address string) bool
 	// Deployed reports whether the application has a deployment in an environment.
 	Deployed func(ctx context.Context, environment string) (bool, error)
 	// Leftovers returns what the application has in an environment without being deployed, such as kept volumes.
 	Leftovers func(ctx context.Context, environment string) ([]Leftover, error)
-	// Clean removes leftovers. The user has confirmed that by the name of the environment.
+	// Clean removes leftovers. The user has already confirmed this with the name of the environment.
 	Clean func(ctx context.Context, environment string, left []Leftover) error
 }
 
-// Leftover is a volume, or something else that a deployment has left.
+// Leftover is a volume or another resource that a deployment has left behind.
 type Leftover struct {
-	ID   string // at the provider
-	Path string // of the machine that it belonged to
+	ID   string // the id at the provider
+	Path string // the path of the machine that it belonged to
 }
 
 // Secrets is the store of the user's secrets.
@@ -79,7 +81,7 @@ func Kinds() []Kind {
 	}
 }
 
-// FindKind returns a kind by its name or that of its handler.
+// FindKind returns a kind by its own name or by the name of its handler.
 func FindKind(name string) (Kind, bool) {
 	for _, k := range Kinds() {
 		if strings.EqualFold(k.Name, name) || strings.EqualFold(k.Handler, name) {
@@ -94,19 +96,19 @@ func (k Kind) isCloud() bool {
 	return h.IsCloud()
 }
 
-// hasFirewall reports whether the deployment decides who reaches the machines. vSphere leaves that to the network.
+// hasFirewall reports whether the deployment controls who can reach the machines. vSphere leaves that to the network.
 func (k Kind) hasFirewall() bool { return k.isCloud() && k.Name != "vsphere" }
 
-// hostsManager reports whether the manager runs beside the machines, so that the user is not asked for its host.
+// hostsManager reports whether the manager runs next to the machines, so that the user is not asked for its host.
 func (k Kind) hostsManager() bool { return k.Name == "kubernetes" }
 
-// placesManager reports whether the target depends on where the manager runs.
+// needsManagerLocation reports whether the target depends on where the manager runs.
 func (k Kind) placesManager() bool { return k.Name == "swarm" }
 
 // validName matches names that need no quotes in commands, and fit into the labels of all clouds.
 var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$`)
 
-// CheckName returns an error if a new environment cannot have a name.
+// CheckName returns an error if name is invalid for a new environment, or is already taken.
 func (a Application) CheckName(name string) error {
 	if !validName.MatchString(name) {
 		return a.mistake(TopicName, "%q cannot be the name of an environment: "+
@@ -121,7 +123,7 @@ func (a Application) CheckName(name string) error {
 	return nil
 }
 
-// indexFold ignores letter case, as some file systems do.
+// indexFold returns the index of name in names, or -1. It ignores letter case, as some file systems do.
 func indexFold(names []string, name string) int {
 	return slices.IndexFunc(names, func(other string) bool { return strings.EqualFold(other, name) })
 }
@@ -135,11 +137,12 @@ func freeName(name string, taken []string) string {
 	return free
 }
 
-// Mistake is an error that another answer corrects.
+// Mistake is an error that the user can correct with another answer.
 type Mistake struct {
 	Topic target.Topic
 	Err   error
-	// Missing is set if the question has no answer. Err is nil then, unless the handler has failed without it.
+	// Missing is set if the question has no answer. Err is then nil, unless the handler has failed for lack of the
+	// answer.
 	Missing bool
 	text    string
 }
@@ -160,7 +163,7 @@ func (a Application) errorf(text i18n.Text, args ...any) error {
 	return errors.New(a.translate(text, args...))
 }
 
-// open returns a handler, which the caller must release.
+// openHandler returns the named handler. The caller must call release.
 func (a Application) open(name string) (handler target.Proposer, release func()) {
 	handler = a.Open(name)
 	return handler, func() {

@@ -7,7 +7,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// The topics of the questions that no handler asks. Except for name and layout, they are keys of the files too.
+// These are the topics of the questions that this package asks itself, rather than a handler. Except for name and
+// layout, they are also keys of the files.
 const (
 	TopicName    target.Topic = "name"
 	TopicAllow   target.Topic = target.AllowKey
@@ -25,14 +26,14 @@ var ownTopics = []target.Topic{
 	TopicProtected,
 }
 
-// Never is the answer to TopicExpires for an environment without an end.
+// Never is the answer to TopicExpires for an environment that does not expire.
 const Never = "never"
 
 // Topic describes a topic for users.
 type Topic struct {
 	Name  target.Topic
 	Label i18n.Text
-	Hint  i18n.Text // what an answer is
+	Hint  i18n.Text // what an answer looks like
 }
 
 // Topics returns all topics.
@@ -66,7 +67,7 @@ func Topics() []Topic {
 	}
 }
 
-// describe returns the description of a topic; its name if there is none.
+// describeTopic returns the description of a topic. An unknown topic gets its name as its label.
 func describe(topic target.Topic) Topic {
 	for _, t := range Topics() {
 		if t.Name == topic {

@@ -22,13 +22,14 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Changes are what Write or Remove has done.
+// Changes describe what Write or Remove has done.
 type Changes struct {
 	Files []string // relative to the application
 	Notes []string // what else the user should know
 }
 
-// Write writes the files of a draft, and stores its secrets. It replaces nothing, and leaves nothing after an error.
+// Write writes the files of a draft, and stores its secrets. It overwrites nothing, and undoes its changes after an
+// error.
 func (a Application) Write(d Draft) (c Changes, err error) {
 	name := d.Value(TopicName)
 
@@ -47,7 +48,7 @@ func (a Application) Write(d Draft) (c Changes, err error) {
 		}
 	}()
 
-	secrets := map[string]string{} // their names, by key
+	secrets := map[string]string{} // the names of the secrets, by key
 	for _, s := range d.offer.Settings {
 		if !s.Secret {
 			continue
@@ -63,7 +64,7 @@ func (a Application) Write(d Draft) (c Changes, err error) {
 	}
 
 	targetName := freeName(name, config.Names(a.files(), config.Targets))
-	for _, f := range []struct{ name, text string }{ // an environment is never without its target
+	for _, f := range []struct{ name, text string }{ // the target comes first, so that no environment lacks it
 		{config.Path(config.Targets, targetName), a.targetText(d, secrets)},
 		{config.Path(config.Environments, name), a.environmentText(d, targetName)},
 	} {
@@ -83,7 +84,7 @@ func (a Application) Write(d Draft) (c Changes, err error) {
 	return c, nil
 }
 
-// storeSecret stores a secret under a name that is free.
+// storeSecret stores a secret under the preferred name or, if that is taken, under a numbered variant.
 func (a Application) storeSecret(usual, value string) (name string, err error) {
 	taken, err := a.Secrets.Names()
 	if err != nil {
@@ -94,7 +95,7 @@ func (a Application) storeSecret(usual, value string) (name string, err error) {
 	return name, a.Secrets.Set(name, value)
 }
 
-// create writes a new file atomically.
+// createFile writes a new file atomically. It fails if the file exists.
 func create(file, text string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o777); err != nil {
 		return err
@@ -125,15 +126,16 @@ func create(file, text string) error {
 	return draft.Commit(file) // some file systems have no links
 }
 
-// text builds a properties file.
+// propertiesBuilder builds the text of a properties file.
 type text struct {
 	strings.Builder
 	lang diag.Language
 }
 
+// comment adds a translated comment line.
 func (t *text) comment(line i18n.Text, args ...any) { t.remark(locale.In(t.lang, line, args...)) }
 
-// remark adds any text as one line of comment.
+// rawComment adds any text as one comment line, without translating it.
 func (t *text) remark(line string) {
 	words := strings.FieldsFunc(line, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) })
 	t.WriteString("# " + strings.Join(words, " ") + "\n")
@@ -143,13 +145,13 @@ func (t *text) set(key, value string) {
 	t.WriteString(properties.Escape(javaprops.Encode(key, value, "")))
 }
 
-// section begins the lines about one matter.
+// section starts a group of lines with a blank line and a comment.
 func (t *text) section(line i18n.Text) {
 	t.WriteString("\n")
 	t.comment(line)
 }
 
-// targetText returns the file of the target. secrets are the names of its secrets, by key.
+// targetText returns the content of the target's file. secrets has the names of its secrets, by key.
 func (a Application) targetText(d Draft, secrets map[string]string) string {
 	t := &text{lang: a.Language}
 	t.comment("Where the machines of %s come from. The editor completes the other keys.", d.Value(TopicName))
@@ -180,7 +182,7 @@ func (a Application) targetText(d Draft, secrets map[string]string) string {
 	return t.String()
 }
 
-// environmentText returns the file of the environment.
+// environmentText returns the content of the environment's file.
 func (a Application) environmentText(d Draft, targetName string) string {
 	t := &text{lang: a.Language}
 	t.comment("Deploy with: roboconf push --to %s", d.Value(TopicName))
@@ -263,7 +265,7 @@ func (a Application) checkFiles(d Draft) (warnings []string, err error) {
 	return warnings, nil
 }
 
-// topicOf returns the question that a line of a file comes from; "" if that is not known.
+// topicOf returns the topic of the question that a line of a file comes from, or "" if that is not known.
 func (d Draft) topicOf(e properties.Entry) target.Topic {
 	at := slices.IndexFunc(d.Fields, func(f Field) bool { return string(f.Topic) == e.Key })
 	if at < 0 {

@@ -1,4 +1,4 @@
-// Package setuptest provides a cloud in memory for tests that add environments.
+// Package setuptest provides an in-memory cloud for tests that add environments.
 package setuptest
 
 import (
@@ -15,21 +15,22 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Cloud proposes targets with the keys of EC2. It is also the store of secrets. Create it with New.
+// Cloud is a fake provider that proposes targets with the keys of EC2. It also serves as the store of secrets. Create
+// it with New.
 type Cloud struct {
 	Prices   map[string]float64 // in USD, by the name of the part
-	Refusal  error              // of each proposal, before its first question
-	Password bool               // it asks for one
-	Image    string             // the name of its image
+	Refusal  error              // returned by each proposal, before its first question
+	Password bool               // the cloud asks for a password
+	Image    string             // the name of the cloud's image
 	Deployed bool
 	Left     []setup.Leftover
 	Secrets  map[string]string
 	Now      time.Time
 
-	Proposals int // how many it has made
+	Proposals int // the number of calls to Propose
 }
 
-// New returns a cloud in which a small machine costs 0.03 USD an hour with its disk.
+// New returns a cloud in which a small machine, including its disk, costs 0.03 USD an hour.
 func New() *Cloud {
 	return &Cloud{
 		Prices:  map[string]float64{"t3.small": 0.02, "t3.large": 0.08, "gp3": 0.73, "st1": 0.05},
@@ -62,7 +63,8 @@ func (c *Cloud) Application(dir string, lang diag.Language) setup.Application {
 	}
 }
 
-// Propose implements target.Proposer.
+// Propose asks for a password if c.Password is set, and for a region, a size and an image. It returns the EC2 settings
+// for the answers.
 func (c *Cloud) Propose(_ context.Context, answers target.Answers) (p target.Proposal, err error) {
 	c.Proposals++
 
@@ -108,7 +110,8 @@ func (c *Cloud) Propose(_ context.Context, answers target.Answers) (p target.Pro
 	return p, nil
 }
 
-// Parts implements target.Priced. The size of the system disk is only known to ReadParts.
+// Parts returns a machine, its system disk, and its data volume if it has one. The size of the system disk is only
+// known to ReadParts.
 func (c *Cloud) Parts(p map[string]string) []target.Part {
 	parts := []target.Part{
 		{Kind: target.PartMachine, Name: p["ec2.instance.type"], Place: p["ec2.region"]},
@@ -122,20 +125,20 @@ func (c *Cloud) Parts(p map[string]string) []target.Part {
 	return parts
 }
 
-// ReadParts implements target.PartsReader.
+// ReadParts is like Parts, and also sets the size of the system disk.
 func (c *Cloud) ReadParts(_ context.Context, p map[string]string) ([]target.Part, error) {
 	parts := c.Parts(p)
 	parts[1].GB = 10
 	return parts, nil
 }
 
-// AddVolume implements target.VolumeAttacher.
+// AddVolume records a data volume in the properties p.
 func (c *Cloud) AddVolume(p map[string]string, name string, _ int) { p["volume"] = name }
 
-// Devices implements target.VolumeAttacher.
+// Devices returns no devices.
 func (c *Cloud) Devices(context.Context, target.Spec, string) ([]string, error) { return nil, nil }
 
-// FetchPrices implements target.PriceFetcher.
+// FetchPrices looks up the parts in c.Prices. It also returns an error if a part has no price.
 func (c *Cloud) FetchPrices(_ context.Context, _ map[string]string, parts []target.Part) (p target.Prices, err error) {
 	p = target.Prices{Currency: "USD", Of: map[target.Part]float64{}}
 	for _, part := range parts {
@@ -149,16 +152,16 @@ func (c *Cloud) FetchPrices(_ context.Context, _ map[string]string, parts []targ
 	return p, err
 }
 
-// Names implements setup.Secrets.
+// Names returns the sorted names of the stored secrets.
 func (c *Cloud) Names() ([]string, error) { return slices.Sorted(maps.Keys(c.Secrets)), nil }
 
-// Set implements setup.Secrets.
+// Set stores a secret.
 func (c *Cloud) Set(name, value string) error {
 	c.Secrets[name] = value
 	return nil
 }
 
-// Remove implements setup.Secrets.
+// Remove deletes a secret.
 func (c *Cloud) Remove(name string) error {
 	delete(c.Secrets, name)
 	return nil
