@@ -14,7 +14,7 @@ import (
 func TakeChanges(dir, name string, c Changes) error {
 	keys := map[string]string{}
 	own := Changes{}
-	if file, err := read(dir, name); err == nil {
+	if file, err := readFile(dir, name); err == nil {
 		keys = maps.Clone(file.Map)
 		own = changesIn(file)
 	} else if !errors.Is(err, ErrNone) {
@@ -33,7 +33,7 @@ func TakeChanges(dir, name string, c Changes) error {
 	})
 
 	c.addTo(keys)
-	return write(dir, config.Environments, name, keys)
+	return writeProperties(dir, config.Environments, name, keys)
 }
 
 // addTo writes the changes into keys, as properties of an environment file. It is the inverse of changesIn.
@@ -61,7 +61,7 @@ func (c Changes) addTo(keys map[string]string) {
 // Files returns the paths of the environment's file and of its target files.
 func (e Environment) Files() []string {
 	list := []string{config.Path(config.Environments, e.Name)}
-	for _, name := range e.files {
+	for _, name := range e.targetNames {
 		list = append(list, config.Path(config.Targets, name))
 	}
 	return list

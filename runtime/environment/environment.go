@@ -39,12 +39,12 @@ type Environment struct {
 	// Programs is a folder with the executables for the manager's host. If it is "", this host's executables are used.
 	Programs string
 	// Protected means that a command must not destroy the environment unless the user confirms with its name.
-	Protected bool
-	Web       Web
-	files     map[string]string // the names of the targets, by element
-	changes   Changes
-	mounts    string // see config.KeyMounts
-	invalid   error  // the severe findings of the files; see Open
+	Protected   bool
+	Web         Web
+	targetNames map[string]string // the names of the targets, by element
+	changes     Changes
+	mounts      string // see config.KeyMounts
+	findingsErr error  // the severe findings of the files; see Open
 }
 
 // cloudPort is the port on which a manager on another host serves cloud machines.
@@ -61,7 +61,7 @@ var ErrNone = i18n.Errorf("no such file")
 // findings of their files.
 func Read(dir, name string) (Environment, error) {
 	e, err := Open(dir, name)
-	return e, cmp.Or(err, e.invalid)
+	return e, cmp.Or(err, e.findingsErr)
 }
 
 // Open is like Read, for commands that only need to find a deployment, such as status. A mistake in the files is only
@@ -69,7 +69,7 @@ func Read(dir, name string) (Environment, error) {
 func Open(dir, name string) (Environment, error) {
 	e := Environment{Name: name, Target: map[string]string{}}
 
-	file, err := read(dir, name)
+	file, err := readFile(dir, name)
 	if err != nil {
 		return e, err
 	}
@@ -86,20 +86,20 @@ func Open(dir, name string) (Environment, error) {
 		}
 	}
 
-	e.files = file.Targets
+	e.targetNames = file.Targets
 	e.changes = changesIn(file)
 	e.mounts = file.Map[config.KeyMounts]
 	e.Programs = file.Map["manager.programs"]
 	e.Protected = isProtected(file)
 	e.Web = webOf(file.Map, e.Manager)
-	e.invalid = errors.Join(properties.Err(file.Problems), e.readTargets(dir, file.Map[target.Expires]))
+	e.findingsErr = errors.Join(properties.Err(file.Problems), e.readTargets(dir, file.Map[target.Expires]))
 
 	address := file.Map[target.ManagerAddress]
 	if address == "" && e.Manager != (Host{}) {
 		address = net.JoinHostPort(e.Manager.Name(), cloudPort)
 	}
 	if address == "" && file.Map[config.KeyManager] == "" && strings.EqualFold(e.Target["handler"], podHandler) {
-		e.Manager = Host{name: "a pod of the cluster", pod: true}
+		e.Manager = Host{name: "a pod of the cluster", isPod: true}
 	}
 
 	own := map[string]string{
@@ -136,7 +136,7 @@ func (e Environment) CopiesMounts() bool {
 func (e Environment) readTargets(dir, expires string) (err error) {
 	fsys := os.DirFS(cmp.Or(dir, "."))
 	instances := sync.OnceValue(func() []*model.Instance { return load.Dir(fsys, load.Options{}, nil).App.Instances })
-	for _, name := range slices.Compact(slices.Sorted(maps.Values(e.files))) {
+	for _, name := range slices.Compact(slices.Sorted(maps.Values(e.targetNames))) {
 		v, readErr := config.ReadTarget(fsys, name, instances)
 		if readErr != nil {
 			return errors.Join(err, i18n.Errorf("read the target %s: %w", name, readErr))
@@ -153,7 +153,7 @@ func (e Environment) readTargets(dir, expires string) (err error) {
 			v.Map["handler"] = targetkeys.WithoutAlias(handler)
 		}
 
-		for element, used := range e.files {
+		for element, used := range e.targetNames {
 			if used == name {
 				target.Put(e.Target, element, v.Map)
 			}
@@ -206,7 +206,7 @@ func ReadChanges(dir, name string) (Changes, error) {
 		return Changes{Variables: config.VariablesIn(lab.File)}, nil
 	}
 
-	file, err := read(dir, name)
+	file, err := readFile(dir, name)
 	if errors.Is(err, ErrNone) {
 		return Changes{}, nil
 	}
@@ -246,15 +246,15 @@ func changesIn(file config.Environment) Changes {
 // Hand writes the files of the environment and its targets into dir, in the form that the manager on another host
 // needs: there, the manager is local. change may modify the properties of each target before they are written.
 func (e Environment) Hand(dir string, change func(name string, keys map[string]string) error) error {
-	if e.invalid != nil {
-		return e.invalid
+	if e.findingsErr != nil {
+		return e.findingsErr
 	}
 
 	keys := target.ServerSettings(e.Target)
 	for element, own := range target.Each(e.Target) {
-		name := e.files[element]
+		name := e.targetNames[element]
 		keys[strings.TrimSuffix("target."+element, ".")] = name
-		if err := errors.Join(change(name, own), write(dir, config.Targets, name, own)); err != nil {
+		if err := errors.Join(change(name, own), writeProperties(dir, config.Targets, name, own)); err != nil {
 			return err
 		}
 	}
@@ -274,11 +274,11 @@ func (e Environment) Hand(dir string, change func(name string, keys map[string]s
 
 	e.Web.addTo(keys)
 	e.changes.addTo(keys)
-	return write(dir, config.Environments, e.Name, keys)
+	return writeProperties(dir, config.Environments, e.Name, keys)
 }
 
 // writeProperties writes the file of an environment or a target, with sorted keys.
-func write(dir, folder, name string, keys map[string]string) error {
+func writeProperties(dir, folder, name string, keys map[string]string) error {
 	var text strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		text.WriteString(config.Line(key, keys[key]))
@@ -297,7 +297,7 @@ func List(dir string) []string { return config.Names(os.DirFS(cmp.Or(dir, ".")),
 
 // readFile reads the file of an environment. If it does not exist, the error wraps ErrNone and lists the existing
 // environments.
-func read(dir, name string) (config.Environment, error) {
+func readFile(dir, name string) (config.Environment, error) {
 	if name == "" || strings.ContainsAny(name, `/\`) || strings.HasPrefix(name, ".") {
 		return config.Environment{}, i18n.Errorf("find environment: %q is no name of a file", name)
 	}

@@ -8,7 +8,7 @@ import (
 // Host is the place where a manager runs: an SSH host, a pod, or a server in a cloud.
 type Host struct {
 	user, name, port string
-	pod, cloud       bool
+	isPod, inCloud   bool
 	Login            Login
 }
 
@@ -21,10 +21,10 @@ type Login struct {
 }
 
 // InCloud reports whether the host is a machine whose address only its cloud knows.
-func (h Host) InCloud() bool { return h.cloud }
+func (h Host) InCloud() bool { return h.inCloud }
 
 // IsPod reports whether the manager runs in the same cluster as its machines. It then has no SSH server.
-func (h Host) IsPod() bool { return h.pod }
+func (h Host) IsPod() bool { return h.isPod }
 
 // ParseHost parses an address such as ssh://ops@10.0.0.5:2222.
 func ParseHost(address string) (Host, error) {
@@ -48,10 +48,10 @@ func (h Host) Port() string { return h.port }
 
 // Words names the host for users.
 func (h Host) Words() i18n.Text {
-	if h.pod {
+	if h.isPod {
 		return "a pod of the cluster"
 	}
-	if h.cloud {
+	if h.inCloud {
 		return "its server"
 	}
 

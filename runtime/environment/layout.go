@@ -16,7 +16,7 @@ func (e Environment) PossibleServers() (list []Environment) {
 		return nil
 	}
 	if handler.IsCloud() {
-		return []Environment{{Name: e.Name, Server: e.Target, Manager: Host{name: "its server", cloud: true}}}
+		return []Environment{{Name: e.Name, Server: e.Target, Manager: Host{name: "its server", inCloud: true}}}
 	}
 
 	hosts, _ := targetkeys.ParseHosts(e.Target["embedded.ip"]) // e.invalid has the error

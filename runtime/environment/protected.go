@@ -5,7 +5,7 @@ import "github.com/roboconf/workbench/internal/config"
 // IsProtected reports whether an environment is protected, even if its file has mistakes. A value that cannot be
 // understood counts as true.
 func IsProtected(dir, name string) bool {
-	file, err := read(dir, name)
+	file, err := readFile(dir, name)
 	return err == nil && isProtected(file)
 }
 

@@ -24,13 +24,13 @@ func (e *Environment) useOneServer(file config.Environment) error {
 	handler, known := targetkeys.Find(e.Target["handler"])
 	switch {
 	case !known:
-		return cmp.Or(e.invalid, i18n.Errorf("%s names no server", file.Name))
+		return cmp.Or(e.findingsErr, i18n.Errorf("%s names no server", file.Name))
 	case handler.IsCloud():
-		e.Manager = Host{name: "its server", cloud: true}
+		e.Manager = Host{name: "its server", inCloud: true}
 	case handler.Name != engineHandler:
 		hosts, _ := targetkeys.ParseHosts(e.Target["embedded.ip"]) // e.invalid has the error
 		if len(hosts) != 1 {
-			return cmp.Or(e.invalid, i18n.Errorf("%s names no server", file.Name))
+			return cmp.Or(e.findingsErr, i18n.Errorf("%s names no server", file.Name))
 		}
 		e.Manager = hostOf(hosts[0], e.Target)
 	}

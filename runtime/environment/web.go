@@ -22,7 +22,7 @@ func webOf(keys map[string]string, manager Host) Web {
 
 	host, port, err := net.SplitHostPort(w.Listen)
 	if err == nil && w.URL == "" && manager != (Host{}) &&
-		!manager.cloud && (host == "" || net.ParseIP(host).IsUnspecified()) {
+		!manager.inCloud && (host == "" || net.ParseIP(host).IsUnspecified()) {
 		w.URL = "https://" + net.JoinHostPort(manager.Name(), port)
 	}
 

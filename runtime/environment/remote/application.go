@@ -30,28 +30,28 @@ type Application struct {
 	name  string
 	state State
 
-	ssh     *sshRunner     // the runner of conn; nil for a Pod
-	standIn *client.Client // nil unless there is a Pod or a one-server environment
-	dismiss func() error
+	ssh          *sshRunner     // the runner of conn; nil for a Pod
+	standIn      *client.Client // nil unless there is a Pod or a one-server environment
+	closeStandIn func() error
 
-	mu       sync.Mutex
-	env      environment.Environment // as last read from the files
-	program  string                  // the name of the installed version in use; "" before the first request
-	tunnel   *tunnel
-	broken   bool // a request has already reported that the tunnel was closed
-	lent     bool // the next request needs the pod, with the files; see Lend
-	admitted bool // the manager has access to the hosts of env
+	mu           sync.Mutex
+	env          environment.Environment // as last read from the files
+	program      string                  // the name of the installed version in use; "" before the first request
+	tunnel       *tunnel
+	tunnelBroken bool // a request has already reported that the tunnel was closed
+	lent         bool // the next request needs the pod, with the files; see Lend
+	admitted     bool // the manager has access to the hosts of env
 
-	stage stage
+	stage serverStage
 	// survey describes the server of a one-server environment that lacked the application or its engine. Otherwise it
 	// is nil.
-	survey    *survey
-	off       error     // why a Machine that exists does not answer
-	expires   time.Time // when the Machine expires
-	inspected bool      // state has just been read
+	survey        *serverSurvey
+	machineOffErr error     // why a Machine that exists does not answer
+	expires       time.Time // when the Machine expires
+	stateIsFresh  bool      // state has just been read
 	// firstPushPending is set while a first push has not succeeded. The server then keeps the program and the images
 	// for the next push.
-	unapplied bool
+	firstPushPending bool
 }
 
 // Options say which application to reach, and how.
@@ -102,7 +102,7 @@ func Open(e environment.Environment, o Options) (r *Application, err error) {
 	}
 
 	if o.StandIn != nil {
-		r.standIn, r.dismiss = o.StandIn()
+		r.standIn, r.closeStandIn = o.StandIn()
 	}
 
 	return r, nil
@@ -123,10 +123,10 @@ func (r *Application) Close() error {
 	defer r.conn.Close()
 
 	if r.standIn != nil {
-		_ = r.dismiss() // the stand-in has no manager that could fail
+		_ = r.closeStandIn() // the stand-in has no manager that could fail
 	}
 
-	if err := r.tunnel.close(); !r.broken {
+	if err := r.tunnel.close(); !r.tunnelBroken {
 		return err
 	}
 
@@ -135,7 +135,7 @@ func (r *Application) Close() error {
 
 // ensureProgram makes sure that the host has this version of the program or a newer one, and selects it in r.program.
 // Managers on the host keep running their own version.
-func (r *Application) install(ctx context.Context) error {
+func (r *Application) ensureProgram(ctx context.Context) error {
 	// The names of older versions have only digits.
 	own := fmt.Sprintf("program-v%03d-%010d", api.Version, max(0, r.Committed.Unix()))
 	r.program = max(own, r.state.Program) // a newer one is never replaced
@@ -147,7 +147,7 @@ func (r *Application) install(ctx context.Context) error {
 		return api.ErrOldManager.Errorf("its manager is an older version")
 	}
 
-	programs, err := r.programs(ctx, r.state.System)
+	programs, err := r.findPrograms(ctx, r.state.System)
 	if err != nil {
 		return err
 	}
@@ -158,29 +158,29 @@ func (r *Application) install(ctx context.Context) error {
 
 // admitManager authorizes the manager's key on the hosts of the environment, and gives the manager their host keys. A
 // host that does not answer is only reported, because it may already know the key or may not be needed.
-func (r *Application) admit(ctx context.Context) error {
-	if len(r.needAccess()) == 0 || r.admitted {
+func (r *Application) admitManager(ctx context.Context) error {
+	if len(r.targetsNeedingAccess()) == 0 || r.admitted {
 		return nil
 	}
 
-	key, err := r.conn.Key(ctx, r.folder())
+	key, err := r.conn.Key(ctx, r.remoteName())
 	if err != nil {
 		return err
 	}
 
-	all := ""
-	for access, targets := range r.needAccess() {
+	knownHosts := ""
+	for access, targets := range r.targetsNeedingAccess() {
 		for _, properties := range targets {
 			known, err := access.Admit(ctx, properties, key)
 			if err != nil {
 				r.Progress(i18n.FromError(err))
 			}
-			all += known
+			knownHosts += known
 		}
 	}
 
 	r.admitted = true
-	return r.conn.SetKnownHosts(ctx, r.folder(), all)
+	return r.conn.SetKnownHosts(ctx, r.remoteName(), knownHosts)
 }
 
 // uninstall removes everything of an application that is not deployed from the manager's host. It also removes the
@@ -191,17 +191,17 @@ func (r *Application) uninstall(ctx context.Context, volumes bool) error {
 		return r.removePod(ctx, volumes)
 	}
 
-	st, err := r.conn.Inspect(ctx, r.folder())
+	st, err := r.conn.Inspect(ctx, r.remoteName())
 	if err != nil || st.Program == "" {
 		return err
 	}
 
-	for access, targets := range r.needAccess() {
+	for access, targets := range r.targetsNeedingAccess() {
 		if st.Hosts == "" {
 			break
 		}
 
-		key, err := r.conn.Key(ctx, r.folder())
+		key, err := r.conn.Key(ctx, r.remoteName())
 		if err == nil {
 			err = access.Dismiss(ctx, targets, strings.Split(st.Hosts, ","), key)
 		}
@@ -213,12 +213,12 @@ func (r *Application) uninstall(ctx context.Context, volumes bool) error {
 	}
 
 	r.admitted = false
-	return r.conn.Uninstall(ctx, r.folder(), r.sudoPassword())
+	return r.conn.Uninstall(ctx, r.remoteName(), r.sudoPassword())
 }
 
 // targetsNeedingAccess returns the targets that the manager reaches with its own key, grouped by their platform's
 // Access.
-func (r *Application) needAccess() map[platform.Access][]map[string]string {
+func (r *Application) targetsNeedingAccess() map[platform.Access][]map[string]string {
 	all := map[platform.Access][]map[string]string{}
 	for _, properties := range target.Each(r.env.Target) {
 		if access := r.Platforms.ForTarget(properties).Access; access != nil {
@@ -229,18 +229,20 @@ func (r *Application) needAccess() map[platform.Access][]map[string]string {
 }
 
 // remoteSourceDir returns the folder of the application's files on the manager's host.
-func (r *Application) source() string { return path.Join(r.state.Root, "applications", r.folder()) }
+func (r *Application) remoteSourceDir() string {
+	return path.Join(r.state.Root, "applications", r.remoteName())
+}
 
 // remoteName returns the relative path, ENVIRONMENT/APPLICATION, that identifies the application on the manager's host.
-func (r *Application) folder() string { return path.Join(r.env.Name, url.PathEscape(r.name)) }
+func (r *Application) remoteName() string { return path.Join(r.env.Name, url.PathEscape(r.name)) }
 
 // findPrograms returns the local executables to copy to a host, keyed by their names on that host. system is the output
 // of uname -sm.
-func (r *Application) programs(ctx context.Context, system string) (files map[string]string, err error) {
+func (r *Application) findPrograms(ctx context.Context, system string) (files map[string]string, err error) {
 	const workbench, agent = string(linuxbin.Workbench), string(linuxbin.Agent)
 	files = map[string]string{}
 
-	if dir := inHome(r.env.Programs); dir != "" {
+	if dir := expandHome(r.env.Programs); dir != "" {
 		for _, name := range []string{workbench, agent} {
 			if file := filepath.Join(dir, name); isRegular(file) {
 				files[name] = file
@@ -284,7 +286,7 @@ func isRegular(file string) bool {
 }
 
 // expandHome replaces ~/ at the start of a path with the user's home folder.
-func inHome(file string) string {
+func expandHome(file string) string {
 	if rest, found := strings.CutPrefix(file, "~/"); found {
 		if dir, err := os.UserHomeDir(); err == nil {
 			return filepath.Join(dir, rest)

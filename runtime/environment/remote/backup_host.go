@@ -56,7 +56,7 @@ func BackupHostKeys(ctx context.Context, p offsite.Settings, login environment.L
 // could then not look for earlier backups, so the push is refused before anything is installed.
 func (r *Application) backupBlockers(ctx context.Context) []i18n.Text {
 	s, _ := offsite.Read(r.env.Target) // the plan reports errors
-	if r.state.Deployed || r.off != nil || s.Kind != offsite.SFTP ||
+	if r.state.Deployed || r.machineOffErr != nil || s.Kind != offsite.SFTP ||
 		BackupHostKeys(ctx, s, r.env.Manager.Login) != nil {
 		return nil
 	}

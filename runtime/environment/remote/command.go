@@ -18,27 +18,27 @@ import (
 const outputMark = "\x1eroboconf\x1e"
 
 // runScript runs a command of host.sh, and passes on the output that follows outputMark.
-func (c *Connection) script(ctx context.Context, arguments []string, in io.Reader, out, complaints io.Writer) error {
-	marked := &afterMark{to: out}
-	err := c.Run(ctx, append([]string{"sh", "-c", script, "sh"}, arguments...), in, marked, complaints)
-	if !marked.begun { // the script did not run, and the output may say why
-		_, _ = complaints.Write(marked.before)
+func (c *Connection) runScript(ctx context.Context, arguments []string, in io.Reader, out, stderr io.Writer) error {
+	marked := &afterMarkWriter{to: out}
+	err := c.Run(ctx, append([]string{"sh", "-c", hostScript, "sh"}, arguments...), in, marked, stderr)
+	if !marked.sawMark { // the script did not run, and the output may say why
+		_, _ = stderr.Write(marked.before)
 	}
 
 	return err
 }
 
 // afterMarkWriter forwards only what is written after the first outputMark, and keeps what came before it.
-type afterMark struct {
-	to     io.Writer
-	before []byte
-	begun  bool
+type afterMarkWriter struct {
+	to      io.Writer
+	before  []byte
+	sawMark bool
 }
 
-func (w *afterMark) Write(p []byte) (int, error) {
+func (w *afterMarkWriter) Write(p []byte) (int, error) {
 	rest := p
-	if !w.begun {
-		w.before, rest, w.begun = bytes.Cut(append(w.before, p...), []byte(outputMark))
+	if !w.sawMark {
+		w.before, rest, w.sawMark = bytes.Cut(append(w.before, p...), []byte(outputMark))
 	}
 
 	if len(rest) == 0 {
@@ -51,9 +51,9 @@ func (w *afterMark) Write(p []byte) (int, error) {
 
 // closedPipeIgnorer discards what a program writes after the other end of its pipe was closed, because that is not a
 // failure.
-type untilClosed struct{ pipe io.Writer }
+type closedPipeIgnorer struct{ pipe io.Writer }
 
-func (w untilClosed) Write(p []byte) (int, error) {
+func (w closedPipeIgnorer) Write(p []byte) (int, error) {
 	n, err := w.pipe.Write(p)
 	if errors.Is(err, io.ErrClosedPipe) {
 		return len(p), nil
@@ -66,13 +66,13 @@ func (w untilClosed) Write(p []byte) (int, error) {
 // failed.
 func (c *Connection) Dial(program string, arguments ...string) (conn net.Conn, wait func() error, err error) {
 	near, far := net.Pipe()
-	var complaints bytes.Buffer
+	var stderr bytes.Buffer
 	arguments = append([]string{"run", program, api.User()}, arguments...)
 	wait = sync.OnceValue(func() error {
 		defer far.Close()
 		// No context is needed, because the program exits when its input is closed.
-		if err := c.script(context.Background(), arguments, far, untilClosed{far}, &complaints); err != nil {
-			return errors.New(cmp.Or(strings.TrimSpace(complaints.String()), err.Error()))
+		if err := c.runScript(context.Background(), arguments, far, closedPipeIgnorer{far}, &stderr); err != nil {
+			return errors.New(cmp.Or(strings.TrimSpace(stderr.String()), err.Error()))
 		}
 		return nil
 	})

@@ -71,7 +71,7 @@ type Consent func([]trust.Use) error
 
 // checkSources returns an error if the application has a source outside of the project that the user has not allowed.
 // The client must check this, because the manager already has the files by the time it could ask.
-func (allow Consent) check(dir string) error {
+func (allow Consent) checkSources(dir string) error {
 	uses := sources.Uses(dir, load.Dir(os.DirFS(dir), load.Options{}, nil).GitSources())
 	switch {
 	case len(uses) == 0:
@@ -85,7 +85,7 @@ func (allow Consent) check(dir string) error {
 
 // copyModel copies the files that a manager needs to the folder to, except for the environment and its targets.
 func copyModel(ctx context.Context, dir, lock string, allow Consent, e environment.Environment, to string) error {
-	if err := allow.check(dir); err != nil {
+	if err := allow.checkSources(dir); err != nil {
 		return err
 	}
 
@@ -111,8 +111,8 @@ func (r *Application) copyTo(ctx context.Context, dir string) error {
 		return err
 	}
 
-	keys := path.Join(r.state.Root, "keys", r.folder())
-	there := path.Join(r.source(), ".roboconf")
+	keys := path.Join(r.state.Root, "keys", r.remoteName())
+	there := path.Join(r.remoteSourceDir(), ".roboconf")
 	return r.env.Hand(dir, func(name string, properties map[string]string) error {
 		access := r.Platforms.ForTarget(properties).Access
 		if access == nil {

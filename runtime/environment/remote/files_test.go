@@ -19,7 +19,7 @@ func TestHostsBesideCloud(t *testing.T) {
 
 	r := &Application{env: environment.Environment{Target: all}}
 	r.Platforms = platform.Registry{ssh.Platform()}
-	if list := r.needAccess()[ssh.Platform().Access]; len(list) != 1 || list[0]["embedded.ip"] != "10.0.0.1" {
+	if list := r.targetsNeedingAccess()[ssh.Platform().Access]; len(list) != 1 || list[0]["embedded.ip"] != "10.0.0.1" {
 		t.Errorf("%q", list)
 	}
 }

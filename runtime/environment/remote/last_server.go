@@ -38,13 +38,13 @@ type location struct {
 	Identity string `json:"identity"`          // see State
 	Machine  string `json:"machine,omitempty"` // its id in a cloud
 
-	volume bool // the cloud has no machine, but has the data volume for the next one
+	hasOnlyVolume bool // the cloud has no machine, but has the data volume for the next one
 }
 
 // hasDataOf reports whether l holds the data of the location last, even if their addresses differ.
-func (l location) is(last location) bool {
+func (l location) hasDataOf(last location) bool {
 	same := func(a, b string) bool { return a != "" && a == b }
-	return l.App == last.App && (l.volume || same(l.Machine, last.Machine) || same(l.Identity, last.Identity))
+	return l.App == last.App && (l.hasOnlyVolume || same(l.Machine, last.Machine) || same(l.Identity, last.Identity))
 }
 
 func (f LastServer) read() (location, error) {
@@ -62,10 +62,10 @@ func (f LastServer) Check(e environment.Environment) error {
 	case err != nil || last.App == "":
 		return err
 	case e.OneServer():
-		return f.elsewhere(last, e.Name)
+		return f.movedError(last, e.Name)
 	}
 
-	return f.unlessGone(LineRemoved(e.Name, last.Host))
+	return f.withDeleteHint(LineRemoved(e.Name, last.Host))
 }
 
 // LineRemoved returns the error for an environment that runs on one server, although its files do not say so.
@@ -76,19 +76,19 @@ func LineRemoved(name, server string) error {
 }
 
 // movedError returns the error for an environment whose files now name another server, account or application.
-func (f LastServer) elsewhere(last location, name string) error {
-	return f.unlessGone(api.ErrRefused.Errorf("%s was last deployed on %s as %s, and may still run there, but "+
+func (f LastServer) movedError(last location, name string) error {
+	return f.withDeleteHint(api.ErrRefused.Errorf("%s was last deployed on %s as %s, and may still run there, but "+
 		"another server, account or application is named now: undo that change first", name, last.Host, last.App))
 }
 
 // withDeleteHint adds to err the advice to delete the file if the deployment is gone for good.
-func (f LastServer) unlessGone(err error) error {
+func (f LastServer) withDeleteHint(err error) error {
 	return i18n.Errorf("%w\nIf it is gone from that server for good, delete %s", err, string(f))
 }
 
 // currentLocation returns the location that the files name, based on what detectStage has found. For a cloud machine it
 // asks the cloud, unless the location matches last.
-func (r *Application) locate(ctx context.Context, last location) (location, error) {
+func (r *Application) currentLocation(ctx context.Context, last location) (location, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -99,22 +99,22 @@ func (r *Application) locate(ctx context.Context, last location) (location, erro
 
 	if r.Machine == nil {
 		return l, nil
-	} else if l.is(last) {
+	} else if l.hasDataOf(last) {
 		l.Machine = last.Machine
 		return l, nil
 	}
 
 	machine, left, err := r.Machine.Left(ctx)
 	l.Machine = machine
-	l.volume = machine == "" && slices.ContainsFunc(left, func(part target.Leftover) bool { return part.Kept })
+	l.hasOnlyVolume = machine == "" && slices.ContainsFunc(left, func(part target.Leftover) bool { return part.Kept })
 
 	return l, err
 }
 
 // recordLocation records that the environment is deployed where the files say. A failure is reported, but does not fail
 // the request.
-func (r *Application) remember(ctx context.Context, last location) {
-	now, err := r.locate(ctx, last)
+func (r *Application) recordLocation(ctx context.Context, last location) {
+	now, err := r.currentLocation(ctx, last)
 	if err == nil && now != last {
 		err = jsonfile.Write(string(r.Last), now)
 	}
@@ -124,7 +124,7 @@ func (r *Application) remember(ctx context.Context, last location) {
 }
 
 // remove deletes the file, and its folder if that is then empty.
-func (f LastServer) forget() error {
+func (f LastServer) remove() error {
 	err := os.RemoveAll(string(f))
 	_ = os.Remove(filepath.Dir(string(f))) // fails unless the folder is empty
 	return err

@@ -18,13 +18,13 @@ func Serves(ctx context.Context, e environment.Environment, app string) bool {
 	}
 	defer conn.Close()
 
-	st, err := conn.Inspect(ctx, (&Application{env: e, name: app}).folder())
+	st, err := conn.Inspect(ctx, (&Application{env: e, name: app}).remoteName())
 	return err == nil && st.OneServer
 }
 
 // layoutChangeReason returns why the host cannot become the environment's single server if it is already one of the
 // environment's machines, and "" otherwise. The caller must hold r.mu.
-func (r *Application) lineAdded() i18n.Text {
+func (r *Application) layoutChangeReason() i18n.Text {
 	var lease struct { // as runtime/target/ssh writes it
 		target.Key
 		Origin target.Origin

@@ -34,9 +34,9 @@ type Manager struct {
 	transport  client.Transport
 	disconnect func()
 
-	mu    sync.Mutex
-	found *Named // nil until the manager has said what it manages
-	files string // the digest of the files of the last plan
+	mu          sync.Mutex
+	found       *Named // nil until the manager has said what it manages
+	filesDigest string // the digest of the files of the last plan
 }
 
 // OpenManager returns an application of the manager that a login refers to. It only connects for the first request.
@@ -67,23 +67,23 @@ func (m *Manager) Client() *client.Client {
 
 // directClient returns a client that sends requests to the manager unchanged. application is "" for the manager's first
 // application.
-func (m *Manager) direct(application string) *client.Client {
+func (m *Manager) directClient(application string) *client.Client {
 	return &client.Client{Transport: m.transport, Application: application}
 }
 
 // Verify returns what the token allows, and the manager's environment. It fails if the command named another
 // environment.
 func (m *Manager) Verify(ctx context.Context) (g api.Grant, environment string, err error) {
-	st, err := m.direct("").Status(ctx)
+	st, err := m.directClient("").Status(ctx)
 	if named := m.named.Environment; err == nil && named != "" && named != st.Environment {
 		err = i18n.Errorf("%s is the manager of %s, not of %s", m.address, cmp.Or(st.Environment, "a lab"), named)
 	}
 
 	if err == nil {
-		g, err = client.Get(ctx, m.direct(""), api.GetSession, api.None{})
+		g, err = client.Get(ctx, m.directClient(""), api.GetSession, api.None{})
 	}
 
-	return g, st.Environment, m.explain(err)
+	return g, st.Environment, m.withAdvice(err)
 }
 
 // Find returns the application with its name and its environment filled in. The manager need not have the application.
@@ -111,7 +111,7 @@ func (m *Manager) Find(ctx context.Context) (n Named, err error) {
 
 // onlyApplication returns the name of the manager's application, or an error unless it has exactly one.
 func (m *Manager) onlyApplication(ctx context.Context) (string, error) {
-	list, err := client.Get(ctx, m.direct(""), api.GetApplications, api.None{})
+	list, err := client.Get(ctx, m.directClient(""), api.GetApplications, api.None{})
 	var names []string
 	for _, a := range list {
 		names = append(names, a.Name)
@@ -138,23 +138,23 @@ func (m *Manager) send(ctx context.Context, request client.Request, take client.
 	}
 
 	request.Application = n.Name
-	return m.explain(m.answer(ctx, request, take))
+	return m.withAdvice(m.dispatch(ctx, request, take))
 }
 
 // dispatch sends a request, after uploading the files that it needs. It answers the requests about the manager's
 // process itself.
-func (m *Manager) answer(ctx context.Context, request client.Request, take client.Take) (err error) {
-	c := m.direct(request.Application)
+func (m *Manager) dispatch(ctx context.Context, request client.Request, take client.Take) (err error) {
+	c := m.directClient(request.Application)
 	switch q := request.Parameters.(type) {
 	case *api.ManagerRequest:
-		return m.join(ctx, c, *q, take)
+		return m.answerManagerRequest(ctx, c, *q, take)
 	case *api.PlanQuery:
 		if !q.Back {
 			q.Files, err = m.sendFiles(ctx, c)
 		}
 	case *api.ApplyRequest:
 		m.mu.Lock()
-		q.Files = m.files
+		q.Files = m.filesDigest
 		m.mu.Unlock()
 	}
 
@@ -162,7 +162,7 @@ func (m *Manager) answer(ctx context.Context, request client.Request, take clien
 		return err
 	}
 	if request.Path == api.GetExit.Path {
-		return m.exit(ctx, c, take)
+		return m.answerExit(ctx, c, take)
 	}
 
 	err = m.transport(ctx, request, take)
@@ -181,7 +181,7 @@ func ping(ctx context.Context, c *client.Client) error {
 
 // answerExit answers api.GetExit. It only succeeds if the application was removed, because a manager that has exited
 // cannot say why.
-func (m *Manager) exit(ctx context.Context, c *client.Client, take client.Take) error {
+func (m *Manager) answerExit(ctx context.Context, c *client.Client, take client.Take) error {
 	err := ping(ctx, c)
 	if errors.Is(err, api.ErrNoApplication) {
 		return take([]byte("true"))
@@ -195,7 +195,9 @@ func (m *Manager) exit(ctx context.Context, c *client.Client, take client.Take) 
 
 // answerManagerRequest answers api.PostManager. The manager is already running, but a push may have to add the
 // application to it.
-func (m *Manager) join(ctx context.Context, c *client.Client, q api.ManagerRequest, take client.Take) error {
+func (m *Manager) answerManagerRequest(
+	ctx context.Context, c *client.Client, q api.ManagerRequest, take client.Take,
+) error {
 	if q.Attached {
 		return i18n.Errorf("the manager runs at %s, so it cannot be attached to this process", m.address)
 	}
@@ -204,9 +206,9 @@ func (m *Manager) join(ctx context.Context, c *client.Client, q api.ManagerReque
 		return err
 	}
 
-	files, err := m.sendFiles(ctx, m.direct(""))
+	files, err := m.sendFiles(ctx, m.directClient(""))
 	if err == nil {
-		err = client.Post(ctx, m.direct(""), api.PostApplication, api.JoinRequest{Files: files})
+		err = client.Post(ctx, m.directClient(""), api.PostApplication, api.JoinRequest{Files: files})
 	}
 
 	if err != nil {
@@ -231,7 +233,7 @@ func (m *Manager) sendFiles(ctx context.Context, c *client.Client) (string, erro
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	m.files = cmp.Or(digest, m.files)
+	m.filesDigest = cmp.Or(digest, m.filesDigest)
 	return digest, err
 }
 
@@ -262,7 +264,7 @@ func (m *Manager) copyTo(ctx context.Context, to string) error {
 }
 
 // withAdvice adds advice for the user to an error of the manager.
-func (m *Manager) explain(err error) error {
+func (m *Manager) withAdvice(err error) error {
 	switch {
 	case errors.Is(err, api.ErrUnauthorized), errors.Is(err, api.ErrExpired):
 		return i18n.Errorf("ask %s: %w; its administrator makes a new one with roboconf token add", m.address, err)

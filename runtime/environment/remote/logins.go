@@ -29,7 +29,7 @@ const loginFormat = 1
 
 // storeFor returns the store and the name under which a login is kept. The store is separate from the other secrets, so
 // that ${secret:NAME} cannot refer to a login.
-func (env Logins) store(n Named) (store secret.Store, name string, err error) {
+func (env Logins) storeFor(n Named) (store secret.Store, name string, err error) {
 	store, err = secret.Own(env)
 	store.Dir = filepath.Join(filepath.Dir(store.Dir), "logins")
 
@@ -58,7 +58,7 @@ func (env Logins) Find(n Named) (client.Login, error) {
 		return l, nil
 	}
 
-	store, name, err := env.store(n)
+	store, name, err := env.storeFor(n)
 	if err != nil { // a user without a home has no logins
 		return client.Login{}, nil
 	}
@@ -81,7 +81,7 @@ func (env Logins) Find(n Named) (client.Login, error) {
 
 // Set stores a login, and replaces any previous one.
 func (env Logins) Set(n Named, l client.Login) error {
-	store, name, err := env.store(n)
+	store, name, err := env.storeFor(n)
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (env Logins) Set(n Named, l client.Login) error {
 
 // Remove deletes a login. The error is secret.ErrNone if there is none.
 func (env Logins) Remove(n Named) error {
-	store, name, err := env.store(n)
+	store, name, err := env.storeFor(n)
 	if err != nil {
 		return err
 	}

@@ -54,7 +54,7 @@ func TestALoginBelongsToAFolderAndAnEnvironment(t *testing.T) {
 func TestStoredLogins(t *testing.T) {
 	logins, _ := newLogins(t)
 	n := Named{Environment: "staging"}
-	store, _, err := logins.store(n)
+	store, _, err := logins.storeFor(n)
 	const name = "242a93ba470176338eeb9d3e2de831cf74a3c7413b1d63e00226ea3530caf012"
 	for text, want := range map[string]string{
 		`{"format":1,"address":"https://example.org","token":"t","fingerprint":"f"}`: "https://example.org t f",

@@ -46,7 +46,7 @@ func (r *Application) withExpiry(take client.Take) client.Take {
 		return take
 	}
 
-	return changing(take, func(st *api.Status) error {
+	return withChange(take, func(st *api.Status) error {
 		st.Expires = end
 		return nil
 	})
@@ -85,7 +85,7 @@ func (m MachineReview) addTo(p *api.Plan) {
 
 // confirmAndRemoveMachine checks the caller's confirmation and removes the machine. It is used when no gateway has
 // checked the confirmation.
-func (r *Application) removeUnusedMachine(ctx context.Context, volume bool) error {
+func (r *Application) confirmAndRemoveMachine(ctx context.Context, volume bool) error {
 	action := i18n.Text("remove the server")
 	if volume {
 		action = "remove the server and its data"
@@ -104,30 +104,30 @@ func (r *Application) removeSilentMachine(ctx context.Context, volume, lost bool
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	if !lost && r.off == nil && !r.state.Deployed {
-		return cmp.Or(r.removeUnusedMachine(ctx, volume), r.notDeployed())
+	if !lost && r.machineOffErr == nil && !r.state.Deployed {
+		return cmp.Or(r.confirmAndRemoveMachine(ctx, volume), r.notDeployedError())
 	}
 
 	caller := api.CallerOf(ctx)
 	caller.Interactive = true
-	if err := r.removeUnusedMachine(api.WithCaller(ctx, caller), volume); err != nil {
+	if err := r.confirmAndRemoveMachine(api.WithCaller(ctx, caller), volume); err != nil {
 		return err
 	}
 
 	removed := api.Removal{Application: api.Application{Name: r.name, Source: r.Dir}, Environment: r.env.Name}
-	return pass(api.RemovalPart{Removed: &removed}, take)
+	return sendValue(api.RemovalPart{Removed: &removed}, take)
 }
 
 // removeMachine removes the machine after the application has been removed. confirmed is set if a gateway removed the
 // application. The machine is kept if it has other applications, and after a refused first push, because a new machine
 // would have another address.
 func (r *Application) removeMachine(ctx context.Context, volume, confirmed bool) error {
-	has, err := r.conn.call(ctx, nil, "holds")
+	has, err := r.conn.callScript(ctx, nil, "holds")
 	if err != nil {
 		return err
 	}
 
-	if has["deployments"] != "" || r.unapplied {
+	if has["deployments"] != "" || r.firstPushPending {
 		r.Progress(i18n.Textf("the server %s stays, and costs money; once nothing runs there, %s removes it",
 			r.conn.String(), r.CommandLine("destroy")))
 		return nil
@@ -135,10 +135,10 @@ func (r *Application) removeMachine(ctx context.Context, volume, confirmed bool)
 
 	_ = r.tunnel.close() // the gateway has already answered
 	r.tunnel = nil
-	r.stage = unseen
+	r.stage = stageUnknown
 
 	if !confirmed {
-		return r.removeUnusedMachine(ctx, volume)
+		return r.confirmAndRemoveMachine(ctx, volume)
 	}
 
 	return r.Machine.Remove(ctx, volume, r.Progress)

@@ -45,40 +45,40 @@ func (r *Application) guardMoves(next client.Transport) client.Transport {
 func (g moveGuard) transport(ctx context.Context, request client.Request, take client.Take) error {
 	switch q := request.Parameters.(type) {
 	case *api.PlanQuery:
-		take = changingPlan(take, func(p *api.Plan) error { return g.judge(ctx, p) })
+		take = withPlanChange(take, func(p *api.Plan) error { return g.markIfMoved(ctx, p) })
 
 	case *api.RehearsalQuery:
-		q.Digest = strings.TrimSuffix(q.Digest, g.suffix())
+		q.Digest = strings.TrimSuffix(q.Digest, g.digestSuffix())
 
 	case *api.ManagerRequest:
 		if q.Approval != (api.Approval{}) {
-			if err := g.approve(ctx, planQueryOf(*q), &q.Approval, q.Keep); err != nil {
+			if err := g.checkMoveApproval(ctx, planQueryOf(*q), &q.Approval, q.Keep); err != nil {
 				return err
 			}
 		}
 
 	case *api.ApplyRequest:
-		if err := g.approve(ctx, q.PlanQuery, &q.Approval, false); err != nil {
+		if err := g.checkMoveApproval(ctx, q.PlanQuery, &q.Approval, false); err != nil {
 			return err
 		}
-		take = g.rememberingRelease(ctx, take)
+		take = g.withLocationRecording(ctx, take)
 
 	case *api.DataRestoreRequest, *api.RestoreRequest:
 		err := g.next(ctx, request, take)
 		if err == nil {
-			g.remember(ctx, g.last)
+			g.recordLocation(ctx, g.last)
 		}
 		return err
 
 	case *api.RemovalRequest:
-		return g.remove(ctx, len(q.Lost) > 0, func() error { return g.next(ctx, request, take) })
+		return g.guardRemoval(ctx, len(q.Lost) > 0, func() error { return g.next(ctx, request, take) })
 	}
 
 	return g.next(ctx, request, take)
 }
 
 // detectMove returns the location that the files name, and whether it differs from the last one.
-func (g moveGuard) moved(ctx context.Context) (now location, moved bool, err error) {
+func (g moveGuard) detectMove(ctx context.Context) (now location, moved bool, err error) {
 	if g.last.App == "" || g.Restores {
 		return now, false, nil
 	}
@@ -87,25 +87,25 @@ func (g moveGuard) moved(ctx context.Context) (now location, moved bool, err err
 		return now, false, err
 	}
 
-	now, err = g.locate(ctx, g.last)
-	return now, !now.is(g.last), err
+	now, err = g.currentLocation(ctx, g.last)
+	return now, !now.hasDataOf(g.last), err
 }
 
 // digestSuffix returns the text that is appended to the digest of a plan that leaves the last location, so that the
 // digest of no other plan can confirm it.
-func (g moveGuard) suffix() string {
+func (g moveGuard) digestSuffix() string {
 	return fmt.Sprintf("%.4x", sha256.Sum256([]byte(g.last.App+"\x00"+g.last.Identity)))
 }
 
 // markIfMoved changes a first plan at a new location so that it counts as losing data. For a plan of an existing
 // deployment, it records the current location instead.
-func (g moveGuard) judge(ctx context.Context, p *api.Plan) error {
+func (g moveGuard) markIfMoved(ctx context.Context, p *api.Plan) error {
 	if !p.New {
-		g.remember(ctx, g.last)
+		g.recordLocation(ctx, g.last)
 		return nil
 	}
 
-	if _, moved, err := g.moved(ctx); err != nil || !moved {
+	if _, moved, err := g.detectMove(ctx); err != nil || !moved {
 		return err
 	}
 
@@ -121,7 +121,7 @@ func (g moveGuard) judge(ctx context.Context, p *api.Plan) error {
 	warning := planline.Warningf(loss)
 	p.Confirm = g.environment
 	p.LosesData = true
-	p.Digest += g.suffix()
+	p.Digest += g.digestSuffix()
 	p.Steps = append(p.Steps, api.Step{Do: "start", Path: "/", Loss: loss})
 	p.Notes = append(p.Notes, warning.Text)
 	p.SetLines(append([]planline.Line{warning}, p.Lines...))
@@ -129,15 +129,15 @@ func (g moveGuard) judge(ctx context.Context, p *api.Plan) error {
 	return nil
 }
 
-// checkApproval refuses a move to which the user has not consented. Otherwise it changes the digests in a to the ones
+// checkMoveApproval refuses a move to which the user has not consented. Otherwise it changes the digests in a to the ones
 // that the server knows. If onlyPrepares is set, the user has agreed to prepare the server, and confirms the plan
 // later.
-func (g moveGuard) approve(ctx context.Context, q api.PlanQuery, a *api.Approval, onlyPrepares bool) error {
-	switch now, moved, err := g.moved(ctx); {
+func (g moveGuard) checkMoveApproval(ctx context.Context, q api.PlanQuery, a *api.Approval, onlyPrepares bool) error {
+	switch now, moved, err := g.detectMove(ctx); {
 	case err != nil:
 		return err
-	case !moved && now.volume: // a machine with another id will have the data
-		return g.Last.forget()
+	case !moved && now.hasOnlyVolume: // a machine with another id will have the data
+		return g.Last.remove()
 	case !moved:
 		return nil
 	}
@@ -148,8 +148,8 @@ func (g moveGuard) approve(ctx context.Context, q api.PlanQuery, a *api.Approval
 	}
 
 	if err == nil {
-		a.Digest = strings.TrimSuffix(a.Digest, g.suffix())
-		a.Shown = strings.TrimSuffix(a.Shown, g.suffix())
+		a.Digest = strings.TrimSuffix(a.Digest, g.digestSuffix())
+		a.Shown = strings.TrimSuffix(a.Shown, g.digestSuffix())
 	}
 
 	return err
@@ -179,11 +179,11 @@ func checkLoss(p api.Plan, a api.Approval, answer string) error {
 
 // withLocationRecording wraps take so that the location is recorded as soon as it has a release, whatever the result of
 // that release.
-func (g moveGuard) rememberingRelease(ctx context.Context, take client.Take) client.Take {
+func (g moveGuard) withLocationRecording(ctx context.Context, take client.Take) client.Take {
 	return func(text json.RawMessage) error {
 		var part api.ApplyPart
 		if i18n.Unmarshal(text, &part) == nil && part.Release != 0 {
-			g.remember(ctx, g.last)
+			g.recordLocation(ctx, g.last)
 		}
 		return take(text)
 	}
@@ -191,9 +191,9 @@ func (g moveGuard) rememberingRelease(ctx context.Context, take client.Take) cli
 
 // guardRemoval sends a removal, and forgets the last location if the removal has reached it. Finding nothing at another
 // location is an error.
-func (g moveGuard) remove(ctx context.Context, lost bool, send func() error) error {
+func (g moveGuard) guardRemoval(ctx context.Context, lost bool, send func() error) error {
 	g.mu.Lock()
-	undoes := g.unapplied // a failed first push only removes its own empty deployment
+	undoes := g.firstPushPending // a failed first push only removes its own empty deployment
 	g.mu.Unlock()
 
 	if undoes || g.last.App == "" {
@@ -204,17 +204,17 @@ func (g moveGuard) remove(ctx context.Context, lost bool, send func() error) err
 		return err
 	}
 
-	now, err := g.locate(ctx, g.last)
+	now, err := g.currentLocation(ctx, g.last)
 	if err != nil {
 		return err
 	}
 
 	err = send()
 	switch absent := errors.Is(err, api.ErrNoDeployment); {
-	case absent && !now.is(g.last):
-		return g.Last.elsewhere(g.last, g.environment)
-	case absent, err == nil && (now.is(g.last) || (now.App == g.last.App && now.Host == g.last.Host)):
-		return cmp.Or(g.Last.forget(), err)
+	case absent && !now.hasDataOf(g.last):
+		return g.Last.movedError(g.last, g.environment)
+	case absent, err == nil && (now.hasDataOf(g.last) || (now.App == g.last.App && now.Host == g.last.Host)):
+		return cmp.Or(g.Last.remove(), err)
 	}
 
 	return err

@@ -30,13 +30,13 @@ func (s *fakeServer) send(_ context.Context, request client.Request, take client
 	p := api.Plan{New: !s.deployed, Digest: "d1"}
 	switch q := request.Parameters.(type) {
 	case *api.PlanQuery:
-		return pass(p, take)
+		return sendValue(p, take)
 	case *api.ApplyRequest:
 		if err := errors.Join(p.Is(q.Digest), p.Is(q.Shown)); err != nil {
 			return err
 		}
 		s.deployed = true
-		return pass(api.ApplyPart{Release: 1}, take)
+		return sendValue(api.ApplyPart{Release: 1}, take)
 	case *api.RemovalRequest:
 		s.deployed = false
 		if p.New {
@@ -127,7 +127,7 @@ func TestAnotherNameNeedsConsent(t *testing.T) {
 
 func TestNewCloneLearnsTheServerFromAPlan(t *testing.T) {
 	c := newClone(t, "")
-	c.expect(c.Last.forget(), nil)
+	c.expect(c.Last.remove(), nil)
 	c.plan(c.first)
 	c.push(&fakeServer{identity: "b"}, api.Approval{}, api.ErrConfirm)
 }
@@ -174,15 +174,15 @@ func TestRemovedLineIsRefused(t *testing.T) {
 		t.Error(err)
 	}
 
-	c.expect(c.Last.forget(), nil)
+	c.expect(c.Last.remove(), nil)
 	c.expect(c.Last.Check(c.env), nil)
 }
 
 func TestAddedLineIsRefused(t *testing.T) {
 	c := newClone(t, "")
 	for name, blockers := range map[string]int{"prod": 1, "staging": 0} {
-		c.survey = &survey{engine: engineAnswers, lease: `{"App":"shop","Origin":{"Environment":"` + name + `"}}`}
-		if r, err := c.review(t.Context()); err != nil || len(r.Blockers) != blockers {
+		c.survey = &serverSurvey{engine: engineAnswers, lease: `{"App":"shop","Origin":{"Environment":"` + name + `"}}`}
+		if r, err := c.reviewHost(t.Context()); err != nil || len(r.Blockers) != blockers {
 			t.Errorf("%s: %v, %v", name, r.Blockers, err)
 		}
 	}

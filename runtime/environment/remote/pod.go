@@ -26,7 +26,9 @@ type Pod interface {
 
 // answerWithoutPod answers a request unless the request needs the pod; done is true if it did. While there is no pod,
 // Options.StandIn answers the requests that only inspect the cluster, so that a plan creates nothing.
-func (r *Application) withoutPod(ctx context.Context, request client.Request, take client.Take) (done bool, err error) {
+func (r *Application) answerWithoutPod(
+	ctx context.Context, request client.Request, take client.Take,
+) (done bool, err error) {
 	r.mu.Lock()
 	exists := r.Pod == nil || r.tunnel != nil
 	lent := r.lent
@@ -49,7 +51,7 @@ func (r *Application) withoutPod(ctx context.Context, request client.Request, ta
 		if unused, err := r.Pod.Unused(ctx); err != nil {
 			return true, err
 		} else if unused {
-			return true, cmp.Or(r.Pod.Remove(ctx, true, r.Progress), r.notDeployed())
+			return true, cmp.Or(r.Pod.Remove(ctx, true, r.Progress), r.notDeployedError())
 		}
 	}
 
@@ -64,7 +66,7 @@ func (r *Application) withoutPod(ctx context.Context, request client.Request, ta
 	case lent:
 		return false, nil
 	case !manages || q.Known:
-		return true, r.notDeployed()
+		return true, r.notDeployedError()
 	case !q.Keep && q.Approval == (api.Approval{}):
 		return true, api.ErrRestart.With(api.ArgInstalls, "true")
 	}
@@ -74,7 +76,7 @@ func (r *Application) withoutPod(ctx context.Context, request client.Request, ta
 
 // ensurePod makes sure that the pod is running, if the environment has one. It creates a missing pod if installs is
 // set, and only updates an existing pod if updates is set too, as it is for a push.
-func (r *Application) openPod(ctx context.Context, installs, updates bool) error {
+func (r *Application) ensurePod(ctx context.Context, installs, updates bool) error {
 	if r.Pod == nil {
 		return nil
 	}
@@ -97,12 +99,12 @@ func (r *Application) openPod(ctx context.Context, installs, updates bool) error
 // retained data, or secrets that a user has set. Unless all is set, they are also kept for permissions and for the keys
 // of sealed values.
 func (r *Application) removePod(ctx context.Context, all bool) error {
-	has, err := r.conn.call(ctx, nil, "holds")
+	has, err := r.conn.callScript(ctx, nil, "holds")
 	if err != nil || has["deployments"] != "" {
 		return err
 	}
 
-	if err := r.conn.Uninstall(ctx, r.folder(), nil); err != nil {
+	if err := r.conn.Uninstall(ctx, r.remoteName(), nil); err != nil {
 		return err
 	}
 

@@ -23,14 +23,14 @@ import (
 )
 
 //go:embed host.sh
-var script string
+var hostScript string
 
 // Runner runs commands on the host of a manager. It is safe for concurrent use.
 type Runner interface {
 	// String names the host for users.
 	String() string
 	// Run runs a program and waits for it to exit, even if its input has not ended. in may be nil.
-	Run(ctx context.Context, command []string, in io.Reader, out, complaints io.Writer) error
+	Run(ctx context.Context, command []string, in io.Reader, out, stderr io.Writer) error
 	// Close closes the connection. Programs on the host keep running.
 	Close()
 }
@@ -38,35 +38,35 @@ type Runner interface {
 // Connection runs the commands of host.sh on a host.
 type Connection struct{ Runner }
 
-// sshFailed is the exit status of ssh for its own errors (ssh(1)).
-const sshFailed = 255
+// sshErrorExitCode is the exit status of ssh for its own errors (ssh(1)).
+const sshErrorExitCode = 255
 
 // callScript runs a command of host.sh, and returns the NAME=VALUE lines of its output as a map.
-func (c *Connection) call(
+func (c *Connection) callScript(
 	ctx context.Context, in io.Reader, command string, arguments ...string,
 ) (map[string]string, error) {
-	var out, complaints bytes.Buffer
-	if err := c.script(ctx, append([]string{command}, arguments...), in, &out, &complaints); err != nil {
+	var out, stderr bytes.Buffer
+	if err := c.runScript(ctx, append([]string{command}, arguments...), in, &out, &stderr); err != nil {
 		ended, _ := errors.AsType[*exec.ExitError](err)
 
-		if text := strings.TrimSpace(complaints.String()); text != "" {
+		if text := strings.TrimSpace(stderr.String()); text != "" {
 			err = errors.New(text[strings.LastIndexByte(text, '\n')+1:])
 		}
 
-		if c, ok := c.Runner.(*sshRunner); ok && c.quiet && ended != nil && ended.ExitCode() == sshFailed {
+		if c, ok := c.Runner.(*sshRunner); ok && c.quiet && ended != nil && ended.ExitCode() == sshErrorExitCode {
 			err = i18n.Errorf("%w (try ssh in a terminal, where it can ask about a new host key)", err)
 		}
 
 		return nil, i18n.Errorf("%s on %s: %w", command, c, cmp.Or(ctx.Err(), err))
 	}
 
-	said := map[string]string{}
+	output := map[string]string{}
 	for line := range strings.Lines(out.String()) {
 		name, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "=")
-		said[name] = value
+		output[name] = value
 	}
 
-	return said, nil
+	return output, nil
 }
 
 // State describes what is installed on a host.
@@ -88,40 +88,40 @@ type State struct {
 
 // Inspect returns the state of the host. It changes nothing.
 func (c *Connection) Inspect(ctx context.Context, application string) (State, error) {
-	said, err := c.call(ctx, nil, "inspect", application)
+	output, err := c.callScript(ctx, nil, "inspect", application)
 	return State{
-		System:    said["system"],
-		Root:      said["root"],
-		Hosts:     said["hosts"],
-		Unit:      said["unit"] != "",
-		Program:   said["program"],
-		Programs:  strings.Fields(said["programs"]),
-		Address:   said["address"],
-		Deployed:  said["deployed"] != "",
-		Boots:     said["boots"] != "",
-		OneServer: said["server"] != "",
-		Identity:  said["identity"],
+		System:    output["system"],
+		Root:      output["root"],
+		Hosts:     output["hosts"],
+		Unit:      output["unit"] != "",
+		Program:   output["program"],
+		Programs:  strings.Fields(output["programs"]),
+		Address:   output["address"],
+		Deployed:  output["deployed"] != "",
+		Boots:     output["boots"] != "",
+		OneServer: output["server"] != "",
+		Identity:  output["identity"],
 	}, err
 }
 
 // Key returns the public key of an application's manager. It generates the key on first use.
 func (c *Connection) Key(ctx context.Context, application string) (string, error) {
-	said, err := c.call(ctx, nil, "key", application)
-	return said["key"], err
+	output, err := c.callScript(ctx, nil, "key", application)
+	return output["key"], err
 }
 
 // SetKnownHosts stores host keys for an application's manager. hosts has the lines of a known_hosts file.
 func (c *Connection) SetKnownHosts(ctx context.Context, application, hosts string) error {
-	_, err := c.call(ctx, strings.NewReader(hosts), "know", application)
+	_, err := c.callScript(ctx, strings.NewReader(hosts), "know", application)
 	return err
 }
 
 // Install copies executables to the host, as the version with the given name. It also links them if the host has no
 // other version.
 func (c *Connection) Install(ctx context.Context, name string, programs map[string]string) error {
-	return c.send(ctx, func(w *tar.Writer) error {
+	return c.sendArchive(ctx, func(w *tar.Writer) error {
 		for name, file := range programs {
-			if err := add(w, name, file); err != nil {
+			if err := addExecutable(w, name, file); err != nil {
 				return err
 			}
 		}
@@ -132,19 +132,19 @@ func (c *Connection) Install(ctx context.Context, name string, programs map[stri
 // Link selects the installed version that starts the managers when the host boots. password is the password for sudo,
 // or nil.
 func (c *Connection) Link(ctx context.Context, name string, password io.Reader) error {
-	_, err := c.call(ctx, password, "link", name)
+	_, err := c.callScript(ctx, password, "link", name)
 	return err
 }
 
 // Uninstall removes everything of an application from the host. With the last application, it removes everything that
 // this package has installed.
 func (c *Connection) Uninstall(ctx context.Context, application string, password io.Reader) error {
-	_, err := c.call(ctx, password, "forget", application)
+	_, err := c.callScript(ctx, password, "forget", application)
 	return err
 }
 
 // sendArchive runs a command of host.sh, and streams to it the tar archive whose entries write adds.
-func (c *Connection) send(ctx context.Context, write func(*tar.Writer) error, command, argument string) error {
+func (c *Connection) sendArchive(ctx context.Context, write func(*tar.Writer) error, command, argument string) error {
 	in, out := io.Pipe()
 
 	buffer := bufio.NewWriterSize(out, 64<<10) // gzip writes 240 bytes at a time
@@ -174,12 +174,12 @@ func (c *Connection) send(ctx context.Context, write func(*tar.Writer) error, co
 
 	defer in.Close()
 
-	_, err := c.call(ctx, in, command, arguments...)
+	_, err := c.callScript(ctx, in, command, arguments...)
 	return err
 }
 
 // addExecutable adds a local file to an archive, as an executable without an owner.
-func add(w *tar.Writer, name, file string) error {
+func addExecutable(w *tar.Writer, name, file string) error {
 	f, err := os.Open(file)
 	if err != nil {
 		return err

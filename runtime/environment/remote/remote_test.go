@@ -12,7 +12,7 @@ func TestOutputAfterMark(t *testing.T) {
 	text := "Welcome\n\x1e" + outputMark + own
 	for cut := range len(text) {
 		var got strings.Builder
-		w := &afterMark{to: &got}
+		w := &afterMarkWriter{to: &got}
 		for _, piece := range []string{text[:cut], text[cut:]} {
 			if n, err := io.WriteString(w, piece); n != len(piece) || err != nil {
 				t.Fatal(n, err)

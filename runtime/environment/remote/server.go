@@ -22,61 +22,61 @@ import (
 )
 
 // serverStage says how far the server of a one-server environment has been prepared.
-type stage int
+type serverStage int
 
 const (
-	unseen stage = iota
-	uncreated
-	withoutEngine
-	prepared // also the stage of every other kind of manager host
+	stageUnknown serverStage = iota
+	stageNotCreated
+	stageNoEngine
+	stagePrepared // also the stage of every other kind of manager host
 )
 
 // detectStage inspects the server, updates what r knows about it, and returns its stage. A server with a deployment
 // counts as prepared even if its engine is down. The exception is a new machine, which has inherited the deployment
 // from the volume of a previous machine.
-func (r *Application) detectStage(ctx context.Context) (_ stage, err error) {
+func (r *Application) detectStage(ctx context.Context) (_ serverStage, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	if !r.env.OneServer() || r.stage == prepared {
-		return prepared, nil
+	if !r.env.OneServer() || r.stage == stagePrepared {
+		return stagePrepared, nil
 	}
 
-	if r.Machine != nil && r.stage <= uncreated {
+	if r.Machine != nil && r.stage <= stageNotCreated {
 		found, err := r.Machine.Find(ctx)
-		r.off = nil
+		r.machineOffErr = nil
 		if errors.Is(err, ErrMachineOff) { // a push starts it
-			r.off = err
+			r.machineOffErr = err
 			err = nil
 		}
 
 		if err != nil || found.Host == (environment.Host{}) {
-			return uncreated, err
+			return stageNotCreated, err
 		}
 
 		r.expires = found.Expires
 		r.ssh.reconnect(found.Host)
 	}
 
-	r.state, err = r.conn.Inspect(ctx, r.folder())
+	r.state, err = r.conn.Inspect(ctx, r.remoteName())
 	if err != nil {
-		return unseen, err
+		return stageUnknown, err
 	}
 
 	r.survey = nil
-	r.inspected = true
+	r.stateIsFresh = true
 
 	if !r.state.Deployed || (r.Machine != nil && !r.state.Unit) {
-		said, err := r.conn.call(ctx, r.sudoPassword(), "survey")
+		output, err := r.conn.callScript(ctx, r.sudoPassword(), "survey")
 		if err != nil {
-			return unseen, err
+			return stageUnknown, err
 		}
-		r.survey = new(surveyOf(said))
+		r.survey = new(parseSurvey(output))
 	}
 
-	r.stage = prepared
+	r.stage = stagePrepared
 	if r.survey != nil && r.survey.engine != engineAnswers {
-		r.stage = withoutEngine
+		r.stage = stageNoEngine
 	} else if r.state.Deployed {
 		r.survey = nil
 	}
@@ -88,7 +88,7 @@ func (r *Application) detectStage(ctx context.Context) (_ stage, err error) {
 // Options.Glance, it reads no secret.
 func (r *Application) sudoPassword() io.Reader {
 	value := r.env.Server["embedded.sudo.password"]
-	if r.Glance || !isStored(value) {
+	if r.Glance || !hasOnlyStoredSecrets(value) {
 		return nil
 	}
 
@@ -97,7 +97,7 @@ func (r *Application) sudoPassword() io.Reader {
 }
 
 // hasOnlyStoredSecrets reports whether all references in a value refer to stored secrets.
-func isStored(value string) bool {
+func hasOnlyStoredSecrets(value string) bool {
 	return !slices.ContainsFunc(secret.References(value), func(r secret.Reference) bool {
 		return r.Kind != secret.Kept
 	})
@@ -105,12 +105,13 @@ func isStored(value string) bool {
 
 // answerBeforeServer answers a request unless the request needs the gateway on the server; done is true if it did. It
 // prepares the server only for an approved plan.
-func (r *Application) beforeServer(
+func (r *Application) answerBeforeServer(
 	ctx context.Context, request client.Request, take client.Take,
 ) (done bool, err error) {
 	removal, removes := request.Parameters.(*api.RemovalRequest)
 	stage, err := r.detectStage(ctx)
-	if removes && r.Machine != nil && ((err == nil && stage != prepared) || (err != nil && len(removal.Lost) > 0)) {
+	if removes && r.Machine != nil &&
+		((err == nil && stage != stagePrepared) || (err != nil && len(removal.Lost) > 0)) {
 		return true, r.removeSilentMachine(ctx, removal.Volumes, err != nil, take)
 	} else if err != nil {
 		return true, err
@@ -118,44 +119,45 @@ func (r *Application) beforeServer(
 
 	switch q := request.Parameters.(type) {
 	case *api.PreflightQuery:
-		if stage != prepared {
-			return true, r.preflight(ctx, take)
+		if stage != stagePrepared {
+			return true, r.answerPreflight(ctx, take)
 		}
 
 	case *api.PlanQuery, *api.RehearsalQuery:
-		if stage != prepared {
+		if stage != stagePrepared {
 			return true, r.planWithoutServer(ctx, request, take)
 		}
 
 	case *api.ManagerRequest:
 		if q.Approval != (api.Approval{}) {
-			if stage != prepared {
+			if stage != stagePrepared {
 				err = r.checkApproval(ctx, *q)
 			}
 			if err == nil {
 				err = r.PrepareServer(ctx)
 			}
 			return err != nil, err
-		} else if stage != prepared && !q.Known {
+		} else if stage != stagePrepared && !q.Known {
 			return true, api.ErrRestart.With(api.ArgInstalls, "true")
 		}
 
 	case *api.None:
-		if stage != prepared && request.Traits&api.AnyHost != 0 { // without an engine, there are no volumes or orphans
+		// without an engine, there are no volumes or orphans
+		if stage != stagePrepared && request.Traits&api.AnyHost != 0 {
 			return true, nil
 		}
 
 	case *api.ApplyRequest:
-		if stage == prepared {
+		if stage == stagePrepared {
 			err = r.PrepareServer(ctx) // the firewall or the expiry of a machine may have changed
 			return err != nil, err
 		}
 	}
 
-	if stage == uncreated {
+	if stage == stageNotCreated {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		return true, cmp.Or(r.off, r.notDeployed())
+		return true, cmp.Or(r.machineOffErr, r.notDeployedError())
 	}
 
 	return false, nil
@@ -179,15 +181,15 @@ func (r *Application) planWithoutServer(ctx context.Context, request client.Requ
 	}
 
 	r.mu.Lock()
-	off := r.off != nil
+	off := r.machineOffErr != nil
 	r.mu.Unlock()
 
 	if off {
-		return r.planLater("the plan of the application follows when the server runs", take)
+		return r.sendPlaceholderPlan("the plan of the application follows when the server runs", take)
 	}
 
 	// Lines about volumes are dropped, because only the server knows its volumes.
-	err := r.standIn.Transport(ctx, request, changingPlan(take, func(p *api.Plan) error {
+	err := r.standIn.Transport(ctx, request, withPlanChange(take, func(p *api.Plan) error {
 		p.SetLines(slices.DeleteFunc(p.Lines, func(l planline.Line) bool { return l.Topic == planline.Volume }))
 		return nil
 	}))
@@ -195,18 +197,18 @@ func (r *Application) planWithoutServer(ctx context.Context, request client.Requ
 		return err
 	}
 
-	return r.planLater("the plan of the application follows when its images are built", take)
+	return r.sendPlaceholderPlan("the plan of the application follows when its images are built", take)
 }
 
 // sendPlaceholderPlan answers with a plan that has only a note.
-func (r *Application) planLater(note i18n.Text, take client.Take) error {
+func (r *Application) sendPlaceholderPlan(note i18n.Text, take client.Take) error {
 	p := api.Plan{App: r.name, New: true, Digest: r.env.Digest()}
 	p.SetLines([]planline.Line{planline.Notef(note)})
-	return pass(p, take)
+	return sendValue(p, take)
 }
 
 // sendValue encodes a value and passes it to take, as if a server had sent it.
-func pass[V any](value V, take client.Take) error {
+func sendValue[V any](value V, take client.Take) error {
 	text, err := i18n.Marshal(value)
 	if err != nil {
 		return err
@@ -215,32 +217,32 @@ func pass[V any](value V, take client.Take) error {
 }
 
 // answerPreflight answers api.GetPreflight from the review of a server that is not prepared.
-func (r *Application) preflight(ctx context.Context, take client.Take) error {
-	review, err := r.review(ctx)
+func (r *Application) answerPreflight(ctx context.Context, take client.Take) error {
+	review, err := r.reviewHost(ctx)
 	if err != nil {
 		return err
 	}
 
 	need := api.Requirement{Name: "server", Found: "a push can use it", Problem: i18n.Join("; ", review.Blockers...)}
-	return pass(api.Preflight{Where: "containers on one server", Needs: []api.Requirement{need}}, take)
+	return sendValue(api.Preflight{Where: "containers on one server", Needs: []api.Requirement{need}}, take)
 }
 
 // reviewHost returns what a plan says about the manager's host.
-func (r *Application) review(ctx context.Context) (all MachineReview, err error) {
+func (r *Application) reviewHost(ctx context.Context) (all MachineReview, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	defer func() { all.Blockers = append(all.Blockers, r.backupBlockers(ctx)...) }()
 
 	if r.Machine != nil {
-		if all, err = r.Machine.Review(ctx); err != nil || r.stage <= uncreated {
-			if r.off == nil {
-				all.Lines = append(all.Lines, installation())
+		if all, err = r.Machine.Review(ctx); err != nil || r.stage <= stageNotCreated {
+			if r.machineOffErr == nil {
+				all.Lines = append(all.Lines, installationLine())
 			}
 			return all, err
 		}
 	}
 
-	if reason := r.lineAdded(); reason != "" {
+	if reason := r.layoutChangeReason(); reason != "" {
 		all.Blockers = append(all.Blockers, reason)
 	}
 
@@ -262,19 +264,19 @@ func (r *Application) review(ctx context.Context) (all MachineReview, err error)
 
 // withReview wraps take so that the review of the host is added to a plan.
 func (r *Application) withReview(ctx context.Context, take client.Take) client.Take {
-	return changingPlan(take, func(p *api.Plan) error {
-		review, err := r.review(ctx)
+	return withPlanChange(take, func(p *api.Plan) error {
+		review, err := r.reviewHost(ctx)
 		review.addTo(p)
 		return err
 	})
 }
 
-func changingPlan(take client.Take, change func(*api.Plan) error) client.Take {
-	return changing(take, change)
+func withPlanChange(take client.Take, change func(*api.Plan) error) client.Take {
+	return withChange(take, change)
 }
 
 // withChange wraps take so that each value of a response is decoded, modified by change, and encoded again.
-func changing[V any](take client.Take, change func(*V) error) client.Take {
+func withChange[V any](take client.Take, change func(*V) error) client.Take {
 	return func(text json.RawMessage) error {
 		var v V
 		if err := i18n.Unmarshal(text, &v); err != nil {
@@ -285,7 +287,7 @@ func changing[V any](take client.Take, change func(*V) error) client.Take {
 			return err
 		}
 
-		return pass(v, take)
+		return sendValue(v, take)
 	}
 }
 
@@ -303,13 +305,13 @@ func (r *Application) PrepareServer(ctx context.Context) error {
 	}
 
 	stage, err := r.detectStage(ctx)
-	if stage == withoutEngine && err == nil {
+	if stage == stageNoEngine && err == nil {
 		if err = r.installEngine(ctx); err == nil {
 			stage, err = r.detectStage(ctx)
 		}
 	}
 
-	if err == nil && stage != prepared {
+	if err == nil && stage != stagePrepared {
 		err = i18n.Errorf("Docker does not answer on %s; see sudo journalctl -u docker there", r.conn.String())
 	}
 
@@ -326,7 +328,7 @@ func (r *Application) installEngine(ctx context.Context) error {
 	}
 
 	r.Progress(i18n.Textf("setting up Docker on %s", r.conn.String()))
-	_, err := r.conn.call(ctx, r.sudoPassword(), "docker")
+	_, err := r.conn.callScript(ctx, r.sudoPassword(), "docker")
 	err = errors.Join(err, r.tunnel.close())
 	r.tunnel = nil
 	r.ssh.reconnect(r.ssh.host) // the account only gets its new group at the next login
@@ -337,7 +339,7 @@ func (r *Application) installEngine(ctx context.Context) error {
 // Prepared reports whether PrepareServer has nothing to create or install.
 func (r *Application) Prepared(ctx context.Context) (bool, error) {
 	stage, err := r.detectStage(ctx)
-	return stage == prepared, err
+	return stage == stagePrepared, err
 }
 
 // Processor returns the CPU architecture of the server, such as amd64, or "" while the server does not exist.
@@ -350,14 +352,14 @@ func (r *Application) Processor(ctx context.Context) (string, error) {
 
 // Engine returns a local address of the server's container engine, or "" until the server is prepared.
 func (r *Application) Engine(ctx context.Context) (string, error) {
-	if stage, err := r.detectStage(ctx); err != nil || stage != prepared {
+	if stage, err := r.detectStage(ctx); err != nil || stage != stagePrepared {
 		return "", err
 	}
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	if err := r.open(ctx, true); err != nil { // the tunnel keeps the connection open
+	if err := r.openTunnel(ctx, true); err != nil { // the tunnel keeps the connection open
 		return "", err
 	}
 

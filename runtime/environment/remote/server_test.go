@@ -18,8 +18,8 @@ import (
 )
 
 func TestReviewOfAServer(t *testing.T) {
-	type said = map[string]string
-	for want, change := range map[string]said{
+	type output = map[string]string
+	for want, change := range map[string]output{
 		"~ install Docker":                          nil,
 		"~ start Docker":                            {"engine": "closed"},
 		"! with less than 1 GiB":                    {"memory": "480000"},
@@ -30,7 +30,7 @@ func TestReviewOfAServer(t *testing.T) {
 		"refused: another program has the port 443": {"ports": "0016 01BB"},
 		"the server one has Linux":                  {"ports": "0050", "engine": "answers", "sudo": ""},
 	} {
-		facts := said{
+		facts := output{
 			"account": "me",
 			"disk":    "9000000",
 			"engine":  "absent",
@@ -41,7 +41,7 @@ func TestReviewOfAServer(t *testing.T) {
 
 		maps.Copy(facts, change)
 		var p api.Plan
-		surveyOf(facts).review("one", true).addTo(&p)
+		parseSurvey(facts).review("one", true).addTo(&p)
 		if !strings.Contains(strings.Join(p.English, "\n"), want) ||
 			(p.Blocked() != nil) != strings.HasPrefix(want, "refused") {
 			t.Errorf("%v: %q lacks %q", change, p.English, want)

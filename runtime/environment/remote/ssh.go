@@ -51,16 +51,16 @@ func Connect(h environment.Host, quiet bool) (*Connection, error) {
 func (c *sshRunner) String() string { return c.host.String() }
 
 // Run runs a command on the host through ssh, and waits for it to exit.
-func (c *sshRunner) Run(ctx context.Context, command []string, in io.Reader, out, complaints io.Writer) error {
+func (c *sshRunner) Run(ctx context.Context, command []string, in io.Reader, out, stderr io.Writer) error {
 	options := []string{"-T"}
 	if _, tunnel := in.(net.Conn); tunnel { // a tunnel's whole stderr is shown, so it must not have a banner
 		options = append(options, sshargs.Options("LogLevel=ERROR")...)
 	}
 
-	cmd := c.ssh(ctx, options...)
+	cmd := c.sshCommand(ctx, options...)
 	cmd.Args = append(cmd.Args, shellword.Remote(command...))
 	cmd.Stdout = out
-	cmd.Stderr = complaints
+	cmd.Stderr = stderr
 
 	if in != nil {
 		pipe, err := cmd.StdinPipe() // cmd.Run would wait for the end of any other kind of input
@@ -91,7 +91,7 @@ func (c *sshRunner) Close() {
 }
 
 // sshCommand returns an ssh command for the host, with additional options. The caller appends the remote command.
-func (c *sshRunner) ssh(ctx context.Context, options ...string) *exec.Cmd {
+func (c *sshRunner) sshCommand(ctx context.Context, options ...string) *exec.Cmd {
 	// ConnectTimeout includes the first exchange with the server, see ssh_config(5).
 	network := []string{"ServerAliveInterval=10", "ConnectTimeout=20"}
 	if !c.uncompressed {
@@ -134,15 +134,15 @@ func (c *sshRunner) reconnect(h environment.Host) {
 
 func (c *sshRunner) disconnect() {
 	if _, err := os.Stat(filepath.Join(c.dir, "s")); err == nil && c.dir != "" {
-		_ = c.ssh(context.Background(), "-O", "exit").Run() // the connection may already be closed
+		_ = c.sshCommand(context.Background(), "-O", "exit").Run() // the connection may already be closed
 		_ = os.Remove(filepath.Join(c.dir, "s"))
 	}
 }
 
 // resolvedAddress returns the name or address that ssh really connects to, which differs from the host's name for an
 // alias.
-func (c *sshRunner) address(ctx context.Context) string {
-	settings, _ := c.ssh(ctx, "-G").Output() // the connection reports any mistake in the configuration
+func (c *sshRunner) resolvedAddress(ctx context.Context) string {
+	settings, _ := c.sshCommand(ctx, "-G").Output() // the connection reports any mistake in the configuration
 	for line := range strings.Lines(string(settings)) {
 		if name, ok := strings.CutPrefix(line, "hostname "); ok {
 			return strings.TrimSpace(name)
@@ -155,8 +155,9 @@ func (c *sshRunner) address(ctx context.Context) string {
 // long as the connection is open.
 func (c *sshRunner) forwardEngine(ctx context.Context) (address string, err error) {
 	socket := filepath.Join(c.dir, "engine")
-	if said, err := c.ssh(ctx, "-O", "forward", "-L", socket+":/var/run/docker.sock").CombinedOutput(); err != nil {
-		return "", i18n.Errorf("reach the engine of %s: %w: %s", c.host, err, strings.TrimSpace(string(said)))
+	if output, err := c.sshCommand(ctx, "-O", "forward", "-L",
+		socket+":/var/run/docker.sock").CombinedOutput(); err != nil {
+		return "", i18n.Errorf("reach the engine of %s: %w: %s", c.host, err, strings.TrimSpace(string(output)))
 	}
 	return "unix://" + socket, nil
 }

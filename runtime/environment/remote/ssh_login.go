@@ -23,14 +23,14 @@ func loginOptions(l environment.Login) []string {
 	case l.KnownHosts != "":
 		files := "GlobalKnownHostsFile=/etc/ssh/ssh_known_hosts"
 		for _, file := range targetkeys.Items(l.KnownHosts) {
-			files += " " + strconv.Quote(inHome(file))
+			files += " " + strconv.Quote(expandHome(file))
 		}
 		options = []string{files}
 	}
 
 	args := sshargs.Options(options...)
 	if l.KeyFile != "" {
-		args = append(args, "-i", inHome(l.KeyFile))
+		args = append(args, "-i", expandHome(l.KeyFile))
 	}
 
 	return args

@@ -20,7 +20,7 @@ const (
 )
 
 // serverSurvey describes a server before its first push.
-type survey struct {
+type serverSurvey struct {
 	system, processor, account string
 	memory, disk               int // in MiB; disk is the free space where the engine has its files
 	engine                     engineState
@@ -32,24 +32,24 @@ type survey struct {
 }
 
 // parseSurvey parses the output of the command survey of host.sh.
-func surveyOf(said map[string]string) survey {
-	memory, _ := strconv.Atoi(said["memory"]) // 0 stands for unknown
-	disk, _ := strconv.Atoi(said["disk"])
-	s := survey{
-		system:        said["name"],
-		processor:     said["processor"],
-		account:       said["account"],
+func parseSurvey(output map[string]string) serverSurvey {
+	memory, _ := strconv.Atoi(output["memory"]) // 0 stands for unknown
+	disk, _ := strconv.Atoi(output["disk"])
+	s := serverSurvey{
+		system:        output["name"],
+		processor:     output["processor"],
+		account:       output["account"],
 		memory:        memory >> 10,
 		disk:          disk >> 10,
-		engine:        engineState(said["engine"]),
-		root:          said["sudo"] != "",
-		apt:           said["apt"] != "",
-		systemd:       said["systemd"] != "",
-		lease:         said["lease"],
-		triedPassword: said["password"] != "",
+		engine:        engineState(output["engine"]),
+		root:          output["sudo"] != "",
+		apt:           output["apt"] != "",
+		systemd:       output["systemd"] != "",
+		lease:         output["lease"],
+		triedPassword: output["password"] != "",
 	}
 
-	for port := range strings.FieldsSeq(said["ports"]) {
+	for port := range strings.FieldsSeq(output["ports"]) {
 		if n, err := strconv.ParseUint(port, 16, 16); err == nil {
 			s.ports = append(s.ports, strconv.FormatUint(n, 10))
 		}
@@ -65,7 +65,7 @@ const (
 )
 
 // review returns what a plan says about the server. https is set if the application also needs port 443.
-func (s survey) review(host string, https bool) (r MachineReview) {
+func (s serverSurvey) review(host string, https bool) (r MachineReview) {
 	r.Lines = []planline.Line{planline.Notef("the server %s has %s on %s, %d MiB of memory, %.1f GiB of free disk",
 		host, cmp.Or(s.system, "Linux"), s.processor, s.memory, float64(s.disk)/1024)}
 	if s.memory > 0 && s.memory < minMemory {
@@ -90,7 +90,7 @@ func (s survey) review(host string, https bool) (r MachineReview) {
 	case s.disk < minDisk:
 		refuse("Docker and the images need at least 2 GiB of free disk")
 	default:
-		r.Lines = append(r.Lines, installation())
+		r.Lines = append(r.Lines, installationLine())
 	}
 
 	for _, port := range []string{"80", "443"} { // if there is an engine, our own proxy may be using them
@@ -103,6 +103,6 @@ func (s survey) review(host string, https bool) (r MachineReview) {
 }
 
 // installationLine returns the line of a plan that announces the installation of Docker.
-func installation() planline.Line {
+func installationLine() planline.Line {
 	return planline.Preparationf("install Docker from the server's distribution, and start the manager with the server")
 }

@@ -39,7 +39,7 @@ func (r *Application) Client() *client.Client {
 // send is the client's Transport. It answers a request locally or prepares the host and forwards the request.
 // Afterwards it does the follow-up work on the host, such as uninstalling after a removal.
 func (r *Application) send(ctx context.Context, request client.Request, take client.Take) error {
-	if done, err := r.withoutPod(ctx, request, take); done {
+	if done, err := r.answerWithoutPod(ctx, request, take); done {
 		return err
 	}
 
@@ -47,7 +47,7 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 		take = r.withReview(ctx, take)
 	}
 
-	if done, err := r.beforeServer(ctx, request, take); done {
+	if done, err := r.answerBeforeServer(ctx, request, take); done {
 		return err
 	}
 
@@ -55,7 +55,7 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 		take = r.withExpiry(take)
 	}
 
-	t, err := r.prepare(ctx, request)
+	t, err := r.prepareHost(ctx, request)
 	if err == nil {
 		err = t.Transport(ctx, request, take)
 	}
@@ -65,7 +65,7 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 
 	absent := errors.Is(err, api.ErrNoDeployment)
 	if absent {
-		err = r.notDeployed()
+		err = r.notDeployedError()
 	}
 
 	if errors.Is(err, api.ErrUntrusted) && api.Arg(err, "environment") != "" {
@@ -74,19 +74,19 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 
 	// This exact value comes from the transport, and not from a response of the gateway.
 	if e, ok := errors.AsType[*api.Error](err); ok && e == api.ErrEnded && t != nil {
-		r.broken = true
+		r.tunnelBroken = true
 		return i18n.Errorf("ask %s: %w: %v", r.conn, client.ErrConnection, cmp.Or(t.close(), io.EOF))
 	}
 
 	switch q := request.Parameters.(type) {
 	case *api.RemovalRequest:
-		if reason := r.lineAdded(); absent && reason != "" {
+		if reason := r.layoutChangeReason(); absent && reason != "" {
 			err = api.ErrRefused.Errorf("%s", reason)
 		}
 
 		if (err == nil || absent) && r.Machine != nil {
 			return cmp.Or(r.removeMachine(ctx, q.Volumes, !absent), err)
-		} else if (err == nil || absent) && !r.unapplied {
+		} else if (err == nil || absent) && !r.firstPushPending {
 			return cmp.Or(r.uninstall(ctx, q.Volumes), err)
 		}
 
@@ -98,11 +98,11 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 	case *api.ApplyRequest:
 		if err == nil {
 			r.survey = nil
-			r.unapplied = false
+			r.firstPushPending = false
 		}
 
 	case *api.ManagerRequest:
-		r.unapplied = r.survey != nil && !q.Keep
+		r.firstPushPending = r.survey != nil && !q.Keep
 		if err == nil && q.Approval != (api.Approval{}) {
 			return r.conn.Link(ctx, r.program, r.sudoPassword())
 		}
@@ -113,14 +113,14 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 
 // notDeployedError returns api.ErrNoDeployment with advice that names the user's folder, which the gateway does not
 // know.
-func (r *Application) notDeployed() error {
+func (r *Application) notDeployedError() error {
 	return i18n.Errorf("find %q: %w; to deploy it: %s",
 		r.name+"@"+r.env.Name, api.ErrNoDeployment, environment.PushCommand(r.Dir, r.env.Name))
 }
 
 // prepareHost gives the host what a request needs, and returns the tunnel. It may also complete the request's
 // parameters. A request that only reads changes nothing of a deployment.
-func (r *Application) prepare(ctx context.Context, request client.Request) (*tunnel, error) {
+func (r *Application) prepareHost(ctx context.Context, request client.Request) (*tunnel, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -128,17 +128,17 @@ func (r *Application) prepare(ctx context.Context, request client.Request) (*tun
 	manager, manages := request.Parameters.(*api.ManagerRequest)
 
 	if q, removes := request.Parameters.(*api.RemovalRequest); removes {
-		q.Images = r.env.OneServer() && !r.unapplied
+		q.Images = r.env.OneServer() && !r.firstPushPending
 	}
 
 	lent := r.lent && r.tunnel == nil
 	if r.tunnel == nil {
-		if err := r.openPod(ctx, lent || (manages && !manager.Known), manages && !manager.Keep); err != nil {
+		if err := r.ensurePod(ctx, lent || (manages && !manager.Known), manages && !manager.Keep); err != nil {
 			return nil, err
 		}
 	}
 
-	err := r.open(ctx, lent || plans || (manages && !manager.Known))
+	err := r.openTunnel(ctx, lent || plans || (manages && !manager.Known))
 	switch _, applies := request.Parameters.(*api.ApplyRequest); {
 	case err != nil:
 	case lent:
@@ -146,13 +146,13 @@ func (r *Application) prepare(ctx context.Context, request client.Request) (*tun
 	case plans && !plan.Back:
 		err = r.sendFiles(ctx, r.tunnel.Client)
 		plan.Unadmitted = !r.admitted
-	case manages && !manager.Known && (!manager.Keep || r.absent(ctx)):
+	case manages && !manager.Known && (!manager.Keep || r.isNotDeployed(ctx)):
 		err = r.sendFiles(ctx, r.tunnel.Client)
 		if err == nil {
-			err = r.admit(ctx)
+			err = r.admitManager(ctx)
 		}
 	case applies:
-		err = r.admit(ctx)
+		err = r.admitManager(ctx)
 		if err == nil {
 			err = r.conn.Link(ctx, r.program, r.sudoPassword())
 		}
@@ -163,37 +163,37 @@ func (r *Application) prepare(ctx context.Context, request client.Request) (*tun
 
 // openTunnel starts the gateway on the host, unless it is already running. If the host has no program and installs is
 // not set, it returns api.ErrNoDeployment instead of installing one.
-func (r *Application) open(ctx context.Context, installs bool) (err error) {
+func (r *Application) openTunnel(ctx context.Context, installs bool) (err error) {
 	if r.tunnel != nil {
 		return nil
 	}
 
-	if !r.inspected {
-		r.state, err = r.conn.Inspect(ctx, r.folder())
+	if !r.stateIsFresh {
+		r.state, err = r.conn.Inspect(ctx, r.remoteName())
 		if err != nil {
 			return err
 		}
 	}
 
-	r.inspected = false
+	r.stateIsFresh = false
 
 	if r.state.Program == "" && !installs {
 		return api.ErrNoDeployment
 	}
 
-	if err := r.install(ctx); err != nil {
+	if err := r.ensureProgram(ctx); err != nil {
 		return err
 	}
 
 	if (r.env.OneServer() && installs) || r.Machine != nil { // a machine may have another address after each start
-		if address := r.ssh.address(ctx); address != r.state.Address {
-			if _, err := r.conn.call(ctx, nil, "address", address); err != nil {
+		if address := r.ssh.resolvedAddress(ctx); address != r.state.Address {
+			if _, err := r.conn.callScript(ctx, nil, "address", address); err != nil {
 				return err
 			}
 		}
 	}
 
-	conn, wait, err := r.conn.Dial(r.program, r.Serve, r.source()+"@"+r.env.Name)
+	conn, wait, err := r.conn.Dial(r.program, r.Serve, r.remoteSourceDir()+"@"+r.env.Name)
 	if err == nil {
 		r.tunnel = &tunnel{&client.Client{Transport: client.Over(conn)}, conn, wait}
 	}
@@ -203,7 +203,7 @@ func (r *Application) open(ctx context.Context, installs bool) (err error) {
 
 // isNotDeployed reports whether the gateway says that the application is not deployed. It is false if the gateway does
 // not answer.
-func (r *Application) absent(ctx context.Context) bool {
+func (r *Application) isNotDeployed(ctx context.Context) bool {
 	_, err := client.Get(ctx, r.tunnel.Client, api.GetApplications, api.None{})
 	return errors.Is(err, api.ErrNoDeployment)
 }
@@ -220,13 +220,13 @@ func (r *Application) Lend(ctx context.Context, admit bool) (takeBack func(conte
 	defer r.mu.Unlock()
 
 	r.lent = r.Pod != nil && r.tunnel == nil
-	if !r.lent && stage != uncreated { // a request may not need the pod
-		if err := r.open(ctx, true); err != nil {
+	if !r.lent && stage != stageNotCreated { // a request may not need the pod
+		if err := r.openTunnel(ctx, true); err != nil {
 			return nil, err
 		}
 
 		if err = r.sendFiles(ctx, r.tunnel.Client); err == nil && admit {
-			err = r.admit(ctx)
+			err = r.admitManager(ctx)
 		}
 	}
 
@@ -234,7 +234,7 @@ func (r *Application) Lend(ctx context.Context, admit bool) (takeBack func(conte
 		r.mu.Lock()
 		defer r.mu.Unlock()
 
-		if r.tunnel == nil || !r.absent(ctx) {
+		if r.tunnel == nil || !r.isNotDeployed(ctx) {
 			return nil
 		}
 

@@ -15,7 +15,7 @@ const maxChoices = 5
 // explainRefusal returns the message for a handler's error about a question. If the handler refused an answer that is
 // not one of the choices, the message lists choices instead of the handler's advice, which is about a file that does
 // not exist yet.
-func (a Application) explain(q target.Question, err error) string {
+func (a Application) explainRefusal(q target.Question, err error) string {
 	e, ok := errors.AsType[*target.Error](err)
 	var values []string
 	for _, c := range q.Choices {

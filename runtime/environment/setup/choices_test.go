@@ -20,7 +20,10 @@ func TestWrongAnswerGetsChoices(t *testing.T) {
 		{"big", target.Credentials, "read: no; advice"},
 	} {
 		err := &target.Error{Op: "read", Class: c.class, Err: errors.New("no"), Advice: "advice"}
-		if got := (Application{}).explain(target.Question{Value: c.answer, Choices: choices}, err); got != c.want {
+		if got := (Application{}).explainRefusal(target.Question{
+			Value:   c.answer,
+			Choices: choices,
+		}, err); got != c.want {
 			t.Errorf("%s: %s", c.answer, got)
 		}
 	}

@@ -20,7 +20,7 @@ func (k Kind) isCluster() bool {
 
 // clusterImages reports whether k is a cluster that would run images of the model, and whether any of these images is
 // built.
-func (a Application) clusterImages(k Kind) (some, built bool) {
+func (a Application) clusterImages(k Kind) (hasImages, built bool) {
 	if !k.isCluster() {
 		return false, false
 	}
@@ -28,17 +28,17 @@ func (a Application) clusterImages(k Kind) (some, built bool) {
 	loaded := load.Dir(a.files(), load.Options{}, nil)
 	for _, i := range model.Walk(loaded.App.Instances) {
 		if spec := loaded.Images[i.Component]; spec != nil {
-			some = true
+			hasImages = true
 			built = built || spec.Values[image.KeyBuild] != ""
 		}
 	}
 
-	return some, built
+	return hasImages, built
 }
 
 // clusterQuestions returns the question for the registry. It is optional, because scripts add the key afterwards.
-func (a Application) clusterQuestions(k Kind, own target.Answers) []target.Question {
-	if some, _ := a.clusterImages(k); some || (k.isCluster() && own[TopicRegistry] != "") {
+func (a Application) clusterQuestions(k Kind, ownAnswers target.Answers) []target.Question {
+	if some, _ := a.clusterImages(k); some || (k.isCluster() && ownAnswers[TopicRegistry] != "") {
 		return []target.Question{{Topic: TopicRegistry, Optional: true}}
 	}
 	return nil
@@ -65,7 +65,7 @@ func (a Application) describeCluster(d Draft) []string {
 }
 
 // writeCluster adds the lines about images to the target of a cluster.
-func (a Application) writeCluster(t *text, d Draft) {
+func (a Application) writeCluster(t *propertiesBuilder, d Draft) {
 	if registry := d.Value(TopicRegistry); registry != "" {
 		t.section("The nodes get the built images from here. Your docker login applies to the push.")
 		t.set(targetkeys.Registry, registry)

@@ -31,7 +31,7 @@ type Draft struct {
 	Err error
 
 	offer  *offer
-	demand demand
+	size   modelSize
 	layout string // see layoutOf
 }
 
@@ -73,7 +73,7 @@ func (d Draft) Field(topic target.Topic) (Field, bool) {
 func (d Draft) oneServer() bool { return d.layout == OneServer }
 
 // managerHost returns the manager's host that the file will name, or "" for a local manager.
-func (d Draft) manager() string {
+func (d Draft) managerHost() string {
 	if manager := d.Value(TopicManager); !strings.EqualFold(manager, config.LocalManager) {
 		return manager
 	}
@@ -84,19 +84,19 @@ func (d Draft) manager() string {
 type offer struct {
 	answers target.Answers
 	target.Proposal
-	err          error
-	oneServer    bool
-	quote, other quote // otherQuote is for the layout that is not chosen
+	err               error
+	oneServer         bool
+	quote, otherQuote quote // otherQuote is for the layout that is not chosen
 }
 
 // Propose returns the draft for a set of answers. It changes nothing. The provider is asked again, unless it has
 // accepted the same answers for the last draft.
 func (a Application) Propose(ctx context.Context, last Draft, answers target.Answers) Draft {
-	d := Draft{Kind: last.Kind, Reviewed: last.Reviewed, offer: last.offer, demand: a.demandOn(last.Kind)}
+	d := Draft{Kind: last.Kind, Reviewed: last.Reviewed, offer: last.offer, size: a.measureModel(last.Kind)}
 	d.OffersProtection = last.OffersProtection
 
-	own := target.Answers{}
-	theirs := target.Answers{}
+	ownAnswers := target.Answers{}
+	handlerAnswers := target.Answers{}
 	for topic, value := range answers {
 		if topic != target.TopicPassword {
 			value = strings.TrimSpace(value)
@@ -105,39 +105,41 @@ func (a Application) Propose(ctx context.Context, last Draft, answers target.Ans
 		switch {
 		case value == "":
 		case topic == TopicManager && !strings.Contains(value, "://") && !strings.EqualFold(value, config.LocalManager):
-			own[topic] = "ssh://" + value // as for ssh
+			ownAnswers[topic] = "ssh://" + value // as for ssh
 		case topic == TopicDomain:
-			own[topic] = plainDomains(value)
+			ownAnswers[topic] = plainDomains(value)
 		case slices.Contains(ownTopics, topic):
-			own[topic] = value
+			ownAnswers[topic] = value
 		default:
-			theirs[topic] = value
+			handlerAnswers[topic] = value
 		}
 	}
 
-	if d.Kind.placesManager() {
-		theirs[target.TopicManager] = own[TopicManager]
+	if d.Kind.needsManagerLocation() {
+		handlerAnswers[target.TopicManager] = ownAnswers[TopicManager]
 	}
 
-	d.layout = layoutOf(d.Kind, d.demand, own, theirs[target.TopicHosts])
+	d.layout = layoutOf(d.Kind, d.size, ownAnswers, handlerAnswers[target.TopicHosts])
 
-	if o := d.offer; o == nil || o.err != nil || !maps.Equal(o.answers, theirs) || o.oneServer != d.oneServer() {
-		d.offer = a.ask(ctx, d, theirs)
+	if o := d.offer; o == nil || o.err != nil ||
+		!maps.Equal(o.answers, handlerAnswers) || o.oneServer != d.oneServer() {
+		d.offer = a.requestOffer(ctx, d, handlerAnswers)
 	}
 
 	name := target.Question{Topic: TopicName, Value: freeName("staging", environment.List(a.Dir))}
-	mine := slices.Concat(a.layoutQuestions(d.layout), a.ownQuestions(d, own), protectionQuestions(d, own))
-	for _, q := range slices.Concat([]target.Question{name}, d.offer.Questions, mine) {
-		about := describe(q.Topic)
-		q.Value = cmp.Or(own[q.Topic], q.Value)
+	ownQuestions := slices.Concat(a.layoutQuestions(d.layout),
+		a.ownQuestions(d, ownAnswers), protectionQuestions(d, ownAnswers))
+	for _, q := range slices.Concat([]target.Question{name}, d.offer.Questions, ownQuestions) {
+		about := describeTopic(q.Topic)
+		q.Value = cmp.Or(ownAnswers[q.Topic], q.Value)
 		d.Fields = append(d.Fields, Field{q, a.translate(about.Label), a.translate(about.Hint)})
 	}
 
 	var warnings []string
-	warnings, d.Err = a.check(d, own)
+	warnings, d.Err = a.checkDraft(d, ownAnswers)
 	if d.Err == nil {
 		d.Summary = slices.Concat(
-			a.summary(d), a.describeLayout(d), a.describeCluster(d), a.describeProtection(d), warnings,
+			a.summaryLines(d), a.describeLayout(d), a.describeCluster(d), a.describeProtection(d), warnings,
 		)
 	}
 
@@ -146,9 +148,9 @@ func (a Application) Propose(ctx context.Context, last Draft, answers target.Ans
 
 // requestOffer asks the handler of the draft's kind to propose a target and, once the target is complete, fetches its
 // prices.
-func (a Application) ask(ctx context.Context, d Draft, answers target.Answers) *offer {
+func (a Application) requestOffer(ctx context.Context, d Draft, answers target.Answers) *offer {
 	k := d.Kind
-	handler, release := a.open(k.Handler)
+	handler, release := a.openHandler(k.Handler)
 	defer release()
 
 	o := &offer{answers: answers, oneServer: d.oneServer()}
@@ -158,17 +160,17 @@ func (a Application) ask(ctx context.Context, d Draft, answers target.Answers) *
 		return o
 	}
 
-	o.Proposal, o.err = handler.Propose(ctx, d.demand.sized(a.withDebian(answers), o.oneServer))
-	if o.err != nil || slices.ContainsFunc(o.Questions, isMissing) {
+	o.Proposal, o.err = handler.Propose(ctx, d.size.withMemory(a.withDebianRelease(answers), o.oneServer))
+	if o.err != nil || slices.ContainsFunc(o.Questions, isUnanswered) {
 		return o
 	}
 
 	o.err = a.checkReferences(o)
 	if o.err == nil && k.isCloud() {
 		o.quote = a.quoteProposal(ctx, handler, k, o.Settings, o.oneServer)
-		hasOther := !o.oneServer || d.demand.images == 0
+		hasOther := !o.oneServer || d.size.images == 0
 		if hasOther && o.quote.err == nil { // after an error, the user would wait twice
-			o.other = a.quoteOther(ctx, handler, d, o)
+			o.otherQuote = a.quoteOtherLayout(ctx, handler, d, o)
 		}
 	}
 
@@ -177,7 +179,7 @@ func (a Application) ask(ctx context.Context, d Draft, answers target.Answers) *
 
 // withDebianRelease returns a copy of the answers. The copy asks for Debian 12 if a recipe needs a package that only
 // that release has.
-func (a Application) withDebian(answers target.Answers) target.Answers {
+func (a Application) withDebianRelease(answers target.Answers) target.Answers {
 	all := target.Answers{}
 	maps.Copy(all, answers)
 
@@ -192,7 +194,7 @@ func (a Application) withDebian(answers target.Answers) target.Answers {
 }
 
 // isUnanswered reports whether a required question has no answer.
-func isMissing(q target.Question) bool { return q.Value == "" && !q.Optional }
+func isUnanswered(q target.Question) bool { return q.Value == "" && !q.Optional }
 
 // checkReferences rejects a value from the provider's account that would run a command or read a file when it is used
 // in a target.
@@ -209,7 +211,7 @@ func (a Application) checkReferences(o *offer) error {
 }
 
 // ownQuestions returns the questions that this package asks after the handler's questions, with their defaults.
-func (a Application) ownQuestions(d Draft, own target.Answers) []target.Question {
+func (a Application) ownQuestions(d Draft, ownAnswers target.Answers) []target.Question {
 	k := d.Kind
 	manager := target.Question{Topic: TopicManager, Value: cmp.Or(d.offer.Manager, config.LocalManager)}
 	if d.Reviewed {
@@ -221,11 +223,12 @@ func (a Application) ownQuestions(d Draft, own target.Answers) []target.Question
 		expires.Choices = append(expires.Choices, target.Choice{Value: value})
 	}
 
-	if k.isCloud() && own[TopicDomain] == "" && own[TopicBackup] == "" && !isYes(own[TopicProtected]) {
+	if k.isCloud() && ownAnswers[TopicDomain] == "" &&
+		ownAnswers[TopicBackup] == "" && !isYes(ownAnswers[TopicProtected]) {
 		expires.Value = "8h"
 	}
 
-	questions := append(a.clusterQuestions(k, own), expires)
+	questions := append(a.clusterQuestions(k, ownAnswers), expires)
 	if !k.hostsManager() && !d.oneServer() {
 		questions = append(questions, manager)
 	}
@@ -244,13 +247,13 @@ func (a Application) ownQuestions(d Draft, own target.Answers) []target.Question
 }
 
 // checkDraft returns an error if a draft cannot be written, and otherwise the warnings about its files.
-func (a Application) check(d Draft, own target.Answers) (warnings []string, err error) {
-	if err := cmp.Or(a.CheckName(d.Value(TopicName)), a.checkOffer(d), a.checkLayout(d, own)); err != nil {
+func (a Application) checkDraft(d Draft, ownAnswers target.Answers) (warnings []string, err error) {
+	if err := cmp.Or(a.CheckName(d.Value(TopicName)), a.checkOffer(d), a.checkLayout(d, ownAnswers)); err != nil {
 		return nil, err
 	}
 
 	for _, t := range Topics() {
-		answer := cmp.Or(own[t.Name], d.offer.answers[t.Name])
+		answer := cmp.Or(ownAnswers[t.Name], d.offer.answers[t.Name])
 		isUsed := func(s target.Setting) bool { return strings.Contains(s.Value, answer) }
 		if _, asked := d.Field(t.Name); answer != "" && !asked && !slices.ContainsFunc(d.offer.Settings, isUsed) {
 			return nil, a.mistake(t.Name, "an environment on %s does not need it", d.Kind.Name)
@@ -267,15 +270,15 @@ func (a Application) check(d Draft, own target.Answers) (warnings []string, err 
 // checkOffer returns the handler's error, or an error for the first question without an answer.
 func (a Application) checkOffer(d Draft) error {
 	o := d.offer
-	missing := slices.IndexFunc(o.Questions, isMissing)
+	missing := slices.IndexFunc(o.Questions, isUnanswered)
 	switch {
 	case o.err != nil && len(o.Questions) == 0:
 		return o.err
 	case o.err != nil:
 		last := o.Questions[len(o.Questions)-1]
-		return &Mistake{Topic: last.Topic, Err: o.err, Missing: isMissing(last), text: a.explain(last, o.err)}
+		return &Mistake{Topic: last.Topic, Err: o.err, Missing: isUnanswered(last), text: a.explainRefusal(last, o.err)}
 	case missing >= 0:
-		about := describe(o.Questions[missing].Topic)
+		about := describeTopic(o.Questions[missing].Topic)
 		m := a.mistake(about.Name, "a value is needed: %s", a.translate(about.Hint))
 		m.Missing = true
 		return m
@@ -285,12 +288,12 @@ func (a Application) checkOffer(d Draft) error {
 }
 
 // summaryLines says what a draft costs, when it expires and who can reach it.
-func (a Application) summary(d Draft) (lines []string) {
+func (a Application) summaryLines(d Draft) (lines []string) {
 	if d.Kind.isCloud() {
 		lines = a.describeQuote(d.offer.quote)
 	}
 
-	lines = append(lines, a.describeOther(d)...)
+	lines = append(lines, a.describeOtherLayout(d)...)
 	if end := d.Value(TopicExpires); isNever(end) {
 		lines = append(lines, a.translate("It has no end: it runs until you destroy it."))
 	} else if d.oneServer() && d.Kind.isCloud() {

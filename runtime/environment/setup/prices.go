@@ -28,7 +28,7 @@ type quote struct {
 	oneServer bool
 	machines  [][]target.Part // the billed parts of each machine
 	modelErr  error           // why the machines are not known
-	fetches   bool            // the provider publishes prices
+	canFetch  bool            // the provider publishes prices
 	prices    target.Prices
 	err       error // why prices are missing
 }
@@ -53,12 +53,12 @@ func (a Application) quoteProposal(
 	}
 
 	maps.Copy(keys, secrets)
-	return a.quote(ctx, handler, k.Handler, keys, oneServer)
+	return a.fetchQuote(ctx, handler, k.Handler, keys, oneServer)
 }
 
 // fetchQuote determines the machines of those targets of an environment that use the named handler, and fetches their
 // prices.
-func (a Application) quote(
+func (a Application) fetchQuote(
 	ctx context.Context, handler target.Proposer, name string, targets map[string]string, oneServer bool,
 ) quote {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
@@ -81,7 +81,7 @@ func (a Application) quote(
 	}
 
 	fetcher, ok := handler.(target.PriceFetcher)
-	q.fetches = ok
+	q.canFetch = ok
 	if !ok {
 		return q
 	}
@@ -92,7 +92,7 @@ func (a Application) quote(
 			continue
 		}
 
-		parts := q.unpriced(usualParts(handler, keys))
+		parts := q.unpricedParts(typicalParts(handler, keys))
 		if parts == nil {
 			continue
 		}
@@ -108,7 +108,7 @@ func (a Application) quote(
 
 // typicalParts returns the billed parts of a machine of a target, including a volume, so that the price is known if a
 // volume is added later.
-func usualParts(handler target.Proposer, keys map[string]string) []target.Part {
+func typicalParts(handler target.Proposer, keys map[string]string) []target.Part {
 	priced, ok := handler.(target.Priced)
 	if !ok {
 		return nil
@@ -124,10 +124,10 @@ func usualParts(handler target.Proposer, keys map[string]string) []target.Part {
 
 // unpricedParts returns the parts that have no price yet, among the typical parts of a target and the parts of the
 // machines in the same place.
-func (q quote) unpriced(usual []target.Part) (parts []target.Part) {
-	for _, p := range slices.Concat(slices.Concat(q.machines...), usual) {
+func (q quote) unpricedParts(typical []target.Part) (parts []target.Part) {
+	for _, p := range slices.Concat(slices.Concat(q.machines...), typical) {
 		_, known := q.prices.Of[p]
-		here := slices.ContainsFunc(usual, func(u target.Part) bool { return u.Place == p.Place })
+		here := slices.ContainsFunc(typical, func(u target.Part) bool { return u.Place == p.Place })
 		if here && !known && !slices.Contains(parts, p) {
 			parts = append(parts, p)
 		}
@@ -182,7 +182,7 @@ func (a Application) describeQuote(q quote) []string {
 	lines := []string{a.describeBill(q, bill)}
 	switch unknown := bill.Unknown > 0 || len(bill.Lines) == 0; {
 	case err != nil:
-		lines = append(lines, a.pricesUnused(q, err).Error())
+		lines = append(lines, a.pricesNotStoredError(q, err).Error())
 	case q.err != nil:
 		lines = append(lines, a.translate("Not all prices could be fetched: %s", q.err))
 	case unknown && q.modelErr == nil && len(q.machines) > 0:
@@ -215,7 +215,7 @@ func (a Application) describeBill(q quote, b price.Bill) string {
 }
 
 // pricesNotStoredError says why fetched prices cannot be written to their file.
-func (a Application) pricesUnused(q quote, err error) error {
+func (a Application) pricesNotStoredError(q quote, err error) error {
 	file := config.Path(price.Folder, q.handler)
 	if other, ok := errors.AsType[price.OtherCurrency](err); ok {
 		return a.errorf("%s is not changed: its prices are in %s, the provider's in %s.",
@@ -230,12 +230,12 @@ func (a Application) storePrices(q quote) (file string, err error) {
 		return "", nil
 	}
 
-	t := &text{lang: a.Language}
+	t := &propertiesBuilder{lang: a.Language}
 	t.comment("Prices for an hour of a machine or an address, and for a GB of a volume in a month.")
 	t.comment("roboconf env prices NAME fetches them again. It keeps the prices that you add or change.")
 
 	if err := price.Store(a.Dir, q.handler, q.prices, a.Now(), t.String()); err != nil {
-		return "", a.pricesUnused(q, err)
+		return "", a.pricesNotStoredError(q, err)
 	}
 
 	return config.Path(price.Folder, q.handler), nil
@@ -260,7 +260,7 @@ func (a Application) FetchPrices(ctx context.Context, name string) (c Changes, e
 	}
 
 	for _, cloud := range clouds {
-		err = errors.Join(err, a.refresh(ctx, cloud, targets, e.OneServer(), &c))
+		err = errors.Join(err, a.refreshPrices(ctx, cloud, targets, e.OneServer(), &c))
 	}
 
 	return c, err
@@ -277,14 +277,14 @@ func cloudsOf(targets map[string]string) (names []string) {
 }
 
 // refreshPrices does the work of FetchPrices for one handler, and adds the results to c.
-func (a Application) refresh(
+func (a Application) refreshPrices(
 	ctx context.Context, name string, targets map[string]string, oneServer bool, c *Changes,
 ) error {
-	handler, release := a.open(name)
+	handler, release := a.openHandler(name)
 	defer release()
 
-	q := a.quote(ctx, handler, name, targets, oneServer)
-	if !q.fetches {
+	q := a.fetchQuote(ctx, handler, name, targets, oneServer)
+	if !q.canFetch {
 		return a.errorf("%s publishes no prices: write them into %s", name, config.Path(price.Folder, name))
 	}
 

@@ -21,8 +21,8 @@ func isYes(answer string) bool { return slices.Contains(yesWords, strings.ToLowe
 func (d Draft) isProtected() bool { return isYes(d.Value(TopicProtected)) }
 
 // protectionQuestions returns the question about protection, if it is offered or answered.
-func protectionQuestions(d Draft, own target.Answers) []target.Question {
-	if !d.OffersProtection && own[TopicProtected] == "" {
+func protectionQuestions(d Draft, ownAnswers target.Answers) []target.Question {
+	if !d.OffersProtection && ownAnswers[TopicProtected] == "" {
 		return nil
 	}
 
@@ -54,7 +54,7 @@ func (a Application) describeProtection(d Draft) []string {
 	return nil
 }
 
-func (t *text) writeProtection(d Draft) {
+func (t *propertiesBuilder) writeProtection(d Draft) {
 	if !d.isProtected() {
 		return
 	}

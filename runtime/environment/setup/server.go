@@ -28,11 +28,11 @@ const (
 )
 
 // modelSize counts the machines and the image instances of a model.
-type demand struct{ machines, images int }
+type modelSize struct{ machines, images int }
 
 // measureModel returns the size of the application's model, or zero for a kind without a choice of layout. A model with
 // severe problems has no machines.
-func (a Application) demandOn(k Kind) (n demand) {
+func (a Application) measureModel(k Kind) (n modelSize) {
 	if !k.offersServer() {
 		return n
 	}
@@ -52,7 +52,7 @@ func (a Application) demandOn(k Kind) (n demand) {
 
 // memory estimates the memory that a single server needs, in MiB. An image counts twice, because nothing is known about
 // its program.
-func (n demand) memory() int {
+func (n modelSize) memory() int {
 	const system, each = 512, 256
 	return system + each*(n.machines+n.images)
 }
@@ -61,18 +61,18 @@ func (n demand) memory() int {
 func (k Kind) offersServer() bool { return k.isCloud() || k.Name == "ssh" }
 
 // layoutOf returns the answer to TopicLayout or its default, and "" if the question is not asked.
-func layoutOf(k Kind, n demand, own target.Answers, hostList string) string {
+func layoutOf(k Kind, n modelSize, ownAnswers target.Answers, hostList string) string {
 	hosts, _ := targetkeys.ParseHosts(hostList) // the handler reports an error
 	switch {
 	case !k.offersServer() && k.Name != "docker":
 		return ""
-	case own[TopicLayout] != "":
-		return strings.ToLower(own[TopicLayout])
-	case own[TopicDomain] != "", own[TopicBackup] != "":
+	case ownAnswers[TopicLayout] != "":
+		return strings.ToLower(ownAnswers[TopicLayout])
+	case ownAnswers[TopicDomain] != "", ownAnswers[TopicBackup] != "":
 		return OneServer
 	case !k.offersServer():
 		return ""
-	case own[TopicManager] == "" && (n.images > 0 || (len(hosts) == 1 && n.machines > 1)):
+	case ownAnswers[TopicManager] == "" && (n.images > 0 || (len(hosts) == 1 && n.machines > 1)):
 		return OneServer
 	}
 
@@ -139,43 +139,43 @@ func plainDomains(text string) string {
 var domainName = regexp.MustCompile(`^([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z0-9]([a-z0-9-]*[a-z0-9])?$`)
 
 // checkLayout returns an error for the first answer that does not fit the layout.
-func (a Application) checkLayout(d Draft, own target.Answers) error {
+func (a Application) checkLayout(d Draft, ownAnswers target.Answers) error {
 	switch d.layout {
 	case OneServer:
-		return a.checkServer(d, own)
+		return a.checkServer(d, ownAnswers)
 	case "":
-		if own[TopicLayout] != "" {
+		if ownAnswers[TopicLayout] != "" {
 			return a.mistake(TopicLayout,
 				"a cluster places the machines itself; for one server, use --on ssh or a cloud")
 		}
 	case MachineEach:
 		for _, topic := range []target.Topic{TopicDomain, TopicBackup} {
-			if own[topic] != "" {
+			if ownAnswers[topic] != "" {
 				return a.mistake(topic, "only one server has it; leave it out, or choose --one-server")
 			}
 		}
 	default:
-		return a.mistake(TopicLayout, "write one-server or machine-each, not %q", own[TopicLayout])
+		return a.mistake(TopicLayout, "write one-server or machine-each, not %q", ownAnswers[TopicLayout])
 	}
 
 	return nil
 }
 
 // checkServer validates the answers for the one-server layout.
-func (a Application) checkServer(d Draft, own target.Answers) error {
+func (a Application) checkServer(d Draft, ownAnswers target.Answers) error {
 	switch hosts := d.hosts(); {
-	case len(hosts) > 1 && d.demand.images > 0:
+	case len(hosts) > 1 && d.size.images > 0:
 		return a.mistake(target.TopicHosts,
 			"the images of the model run on one server; name one host, or use a cluster")
 	case len(hosts) > 1:
 		return a.mistake(target.TopicHosts, "one server is one host; name only one, or choose --machine-each")
-	case own[TopicManager] != "":
+	case ownAnswers[TopicManager] != "":
 		return a.mistake(TopicManager, "one server runs its manager itself; leave it out, or choose --machine-each")
 	case !d.Kind.offersServer() && strings.Contains(strings.TrimPrefix(d.Value(target.TopicEndpoint), "unix:"), "://"):
 		return a.mistake(target.TopicEndpoint, "for one server on another host, use --on ssh --hosts USER@HOST")
 	}
 
-	for _, name := range targetkeys.Items(own[TopicDomain]) {
+	for _, name := range targetkeys.Items(ownAnswers[TopicDomain]) {
 		if _, err := netip.ParseAddr(name); err == nil {
 			return a.mistake(TopicDomain, "%s is an address; without a domain, the server answers there with HTTP",
 				name)
@@ -187,7 +187,7 @@ func (a Application) checkServer(d Draft, own target.Answers) error {
 		}
 	}
 
-	return a.checkBackup(own[TopicBackup])
+	return a.checkBackup(ownAnswers[TopicBackup])
 }
 
 // checkBackup rejects a backup location that a plan would reject. The error does not repeat the location, because it
@@ -231,7 +231,7 @@ func (d Draft) firstHost() string {
 }
 
 // withMemory returns a copy of the answers. For one server, the copy asks for enough memory for the model.
-func (n demand) sized(answers target.Answers, oneServer bool) target.Answers {
+func (n modelSize) withMemory(answers target.Answers, oneServer bool) target.Answers {
 	all := maps.Clone(answers)
 	if oneServer {
 		all[target.TopicMemory] = strconv.Itoa(n.memory())
@@ -240,13 +240,13 @@ func (n demand) sized(answers target.Answers, oneServer bool) target.Answers {
 }
 
 // quoteOtherLayout returns what the layout that is not chosen would cost.
-func (a Application) quoteOther(ctx context.Context, handler target.Proposer, d Draft, o *offer) quote {
-	p, answers := o.Proposal, a.withDebian(o.answers)
-	if answers[target.TopicSize] == "" && d.demand.memory() > answers.Memory() {
+func (a Application) quoteOtherLayout(ctx context.Context, handler target.Proposer, d Draft, o *offer) quote {
+	p, answers := o.Proposal, a.withDebianRelease(o.answers)
+	if answers[target.TopicSize] == "" && d.size.memory() > answers.Memory() {
 		var err error
-		p, err = handler.Propose(ctx, d.demand.sized(answers, !o.oneServer))
+		p, err = handler.Propose(ctx, d.size.withMemory(answers, !o.oneServer))
 		err = cmp.Or(err, a.checkReferences(&offer{answers: o.answers, Proposal: p}))
-		if err != nil || slices.ContainsFunc(p.Questions, isMissing) {
+		if err != nil || slices.ContainsFunc(p.Questions, isUnanswered) {
 			return quote{}
 		}
 	}
@@ -255,10 +255,10 @@ func (a Application) quoteOther(ctx context.Context, handler target.Proposer, d 
 }
 
 // describeOtherLayout says what the layout that is not chosen would cost.
-func (a Application) describeOther(d Draft) (lines []string) {
-	if other := d.offer.other; len(other.machines) > 0 {
+func (a Application) describeOtherLayout(d Draft) (lines []string) {
+	if other := d.offer.otherQuote; len(other.machines) > 0 {
 		bill, _ := a.billOf(other) // the line for the chosen layout reports the error
-		if month := monthly(bill); month != "" && other.oneServer {
+		if month := monthlyPriceText(bill); month != "" && other.oneServer {
 			lines = append(lines, a.translate("With one-server: %s.", month))
 		} else if month != "" {
 			lines = append(lines, a.translate("With machine-each: %s.", month))
@@ -280,16 +280,16 @@ func (a Application) describeLayout(d Draft) (lines []string) {
 		return lines
 	}
 
-	if d.demand.images > 0 {
+	if d.size.images > 0 {
 		lines = append(lines, a.translate("The model has images, which need one-server: a push will be refused."))
 	}
 
-	if hosts := d.hosts(); len(hosts) > 0 && d.demand.machines > len(hosts) {
+	if hosts := d.hosts(); len(hosts) > 0 && d.size.machines > len(hosts) {
 		lines = append(lines,
-			a.translate("The model has %d machines, and each needs a host of its own.", d.demand.machines))
+			a.translate("The model has %d machines, and each needs a host of its own.", d.size.machines))
 	}
 
-	if host := d.firstHost(); host != "" && d.manager() == "" {
+	if host := d.firstHost(); host != "" && d.managerHost() == "" {
 		lines = append(lines, a.translate("Only this folder can push, and rules and backups need this host; "+
 			"manager = %s avoids that.", host))
 	}
@@ -298,7 +298,7 @@ func (a Application) describeLayout(d Draft) (lines []string) {
 }
 
 // monthlyPriceText says what a bill amounts to per month, or returns "" if that is not known.
-func monthly(b price.Bill) i18n.Text {
+func monthlyPriceText(b price.Bill) i18n.Text {
 	switch amount := fmt.Sprintf("%.2f %s", b.Month, b.Currency); {
 	case b.Month == 0:
 		return ""
@@ -338,12 +338,12 @@ func (a Application) ServerOf(e environment.Environment) *Server {
 	}
 
 	for _, name := range cloudsOf(e.Server) {
-		handler, release := a.open(name)
+		handler, release := a.openHandler(name)
 		table, err := price.Read(a.files(), name)
 		if priced, ok := handler.(target.Priced); ok && err == nil { // roboconf check reports the error
 			var bill price.Bill
 			bill.Add(table, priced.Parts(target.ServerMachine(handler, e.Server)))
-			s.Price = monthly(bill)
+			s.Price = monthlyPriceText(bill)
 		}
 		release()
 	}
@@ -361,7 +361,7 @@ func ProviderOf(e environment.Environment) map[string]string {
 }
 
 // writeServer adds the lines of a one-server environment.
-func (t *text) writeServer(d Draft) {
+func (t *propertiesBuilder) writeServer(d Draft) {
 	t.section("The target provides one server. It runs the manager, and all machines as containers.")
 	t.set(targetkeys.OneServer, "true")
 

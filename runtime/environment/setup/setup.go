@@ -103,7 +103,7 @@ func (k Kind) hasFirewall() bool { return k.isCloud() && k.Name != "vsphere" }
 func (k Kind) hostsManager() bool { return k.Name == "kubernetes" }
 
 // needsManagerLocation reports whether the target depends on where the manager runs.
-func (k Kind) placesManager() bool { return k.Name == "swarm" }
+func (k Kind) needsManagerLocation() bool { return k.Name == "swarm" }
 
 // validName matches names that need no quotes in commands, and fit into the labels of all clouds.
 var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$`)
@@ -164,7 +164,7 @@ func (a Application) errorf(text i18n.Text, args ...any) error {
 }
 
 // openHandler returns the named handler. The caller must call release.
-func (a Application) open(name string) (handler target.Proposer, release func()) {
+func (a Application) openHandler(name string) (handler target.Proposer, release func()) {
 	handler = a.Open(name)
 	return handler, func() {
 		if h, ok := handler.(interface{ Close() }); ok {

@@ -68,7 +68,7 @@ func Topics() []Topic {
 }
 
 // describeTopic returns the description of a topic. An unknown topic gets its name as its label.
-func describe(topic target.Topic) Topic {
+func describeTopic(topic target.Topic) Topic {
 	for _, t := range Topics() {
 		if t.Name == topic {
 			return t

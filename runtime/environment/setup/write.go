@@ -68,7 +68,7 @@ func (a Application) Write(d Draft) (c Changes, err error) {
 		{config.Path(config.Targets, targetName), a.targetText(d, secrets)},
 		{config.Path(config.Environments, name), a.environmentText(d, targetName)},
 	} {
-		if err := create(a.path(f.name), f.text); err != nil {
+		if err := createFile(a.path(f.name), f.text); err != nil {
 			return Changes{}, i18n.Errorf("%s: %w", a.translate("write %s", f.name), err)
 		}
 		c.Files = append(c.Files, f.name)
@@ -85,18 +85,18 @@ func (a Application) Write(d Draft) (c Changes, err error) {
 }
 
 // storeSecret stores a secret under the preferred name or, if that is taken, under a numbered variant.
-func (a Application) storeSecret(usual, value string) (name string, err error) {
+func (a Application) storeSecret(preferred, value string) (name string, err error) {
 	taken, err := a.Secrets.Names()
 	if err != nil {
 		return "", err
 	}
 
-	name = freeName(usual, taken)
+	name = freeName(preferred, taken)
 	return name, a.Secrets.Set(name, value)
 }
 
 // createFile writes a new file atomically. It fails if the file exists.
-func create(file, text string) error {
+func createFile(file, text string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o777); err != nil {
 		return err
 	}
@@ -127,39 +127,41 @@ func create(file, text string) error {
 }
 
 // propertiesBuilder builds the text of a properties file.
-type text struct {
+type propertiesBuilder struct {
 	strings.Builder
 	lang diag.Language
 }
 
 // comment adds a translated comment line.
-func (t *text) comment(line i18n.Text, args ...any) { t.remark(locale.In(t.lang, line, args...)) }
+func (t *propertiesBuilder) comment(line i18n.Text, args ...any) {
+	t.rawComment(locale.In(t.lang, line, args...))
+}
 
 // rawComment adds any text as one comment line, without translating it.
-func (t *text) remark(line string) {
+func (t *propertiesBuilder) rawComment(line string) {
 	words := strings.FieldsFunc(line, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) })
 	t.WriteString("# " + strings.Join(words, " ") + "\n")
 }
 
-func (t *text) set(key, value string) {
+func (t *propertiesBuilder) set(key, value string) {
 	t.WriteString(properties.Escape(javaprops.Encode(key, value, "")))
 }
 
 // section starts a group of lines with a blank line and a comment.
-func (t *text) section(line i18n.Text) {
+func (t *propertiesBuilder) section(line i18n.Text) {
 	t.WriteString("\n")
 	t.comment(line)
 }
 
 // targetText returns the content of the target's file. secrets has the names of its secrets, by key.
 func (a Application) targetText(d Draft, secrets map[string]string) string {
-	t := &text{lang: a.Language}
+	t := &propertiesBuilder{lang: a.Language}
 	t.comment("Where the machines of %s come from. The editor completes the other keys.", d.Value(TopicName))
 	t.set("handler", d.Kind.Handler)
 
 	for _, s := range d.offer.Settings {
 		if s.Comment != "" {
-			t.remark(s.Comment)
+			t.rawComment(s.Comment)
 		}
 		if s.Secret {
 			s.Value = "${secret:" + secrets[s.Key] + "}"
@@ -184,7 +186,7 @@ func (a Application) targetText(d Draft, secrets map[string]string) string {
 
 // environmentText returns the content of the environment's file.
 func (a Application) environmentText(d Draft, targetName string) string {
-	t := &text{lang: a.Language}
+	t := &propertiesBuilder{lang: a.Language}
 	t.comment("Deploy with: roboconf push --to %s", d.Value(TopicName))
 	t.comment("The machines come from %s.", config.Path(config.Targets, targetName))
 	t.set(config.KeyTarget, targetName)
@@ -204,7 +206,7 @@ func (a Application) environmentText(d Draft, targetName string) string {
 		t.set(target.Expired, "remove")
 	}
 
-	if manager := d.manager(); manager != "" {
+	if manager := d.managerHost(); manager != "" {
 		t.section("The host of the manager. Rules act while yours is off.")
 		t.set(config.KeyManager, manager)
 	}
