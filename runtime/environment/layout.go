@@ -19,7 +19,7 @@ func (e Environment) PossibleServers() (list []Environment) {
 		return []Environment{{Name: e.Name, Server: e.Target, Manager: Host{name: "its server", inCloud: true}}}
 	}
 
-	hosts, _ := targetkeys.ParseHosts(e.Target["embedded.ip"]) // e.invalid has the error
+	hosts, _ := targetkeys.ParseHosts(e.Target["embedded.ip"]) // e.findingsErr has the error
 	for _, h := range hosts {
 		list = append(list, Environment{Name: e.Name, Server: e.Target, Manager: hostOf(h, e.Target)})
 	}

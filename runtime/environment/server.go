@@ -28,7 +28,7 @@ func (e *Environment) useOneServer(file config.Environment) error {
 	case handler.IsCloud():
 		e.Manager = Host{name: "its server", inCloud: true}
 	case handler.Name != engineHandler:
-		hosts, _ := targetkeys.ParseHosts(e.Target["embedded.ip"]) // e.invalid has the error
+		hosts, _ := targetkeys.ParseHosts(e.Target["embedded.ip"]) // e.findingsErr has the error
 		if len(hosts) != 1 {
 			return cmp.Or(e.findingsErr, i18n.Errorf("%s names no server", file.Name))
 		}

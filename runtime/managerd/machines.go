@@ -47,13 +47,13 @@ type machineWorkers struct {
 	secret          func(app, name string) (string, error)
 	permit          func(m manager.Machine) (map[string]string, error) // see Config; nil permits everything
 	origin          func(m manager.Machine) target.Origin              // see Config; nil for none
-	scriptsOf       func(m manager.Machine) string                     // returns the folder of a target's scripts; "" for none
+	scriptsOf       func(m manager.Machine) string                     // the folder of a target's scripts; "" for none
 	options         target.Options
 	log             *slog.Logger
 	post            func(fsm.Event)
 	deleteQueue     func(ctx context.Context, app, scope string) error // deletes an agent's queue
 	isBrokerFailing func() bool                                        // reports whether the broker cannot be reached
-	isAgentSilent   func(m manager.Machine) bool                       // reports whether the heartbeats of a machine are awaited
+	isAgentSilent   func(m manager.Machine) bool                       // reports whether heartbeats are missing
 
 	propertiesOf func(target.Key) map[string]string // returns the properties that a machine's handler gets
 

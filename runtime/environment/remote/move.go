@@ -129,8 +129,8 @@ func (g moveGuard) markIfMoved(ctx context.Context, p *api.Plan) error {
 	return nil
 }
 
-// checkMoveApproval refuses a move to which the user has not consented. Otherwise it changes the digests in a to the ones
-// that the server knows. If onlyPrepares is set, the user has agreed to prepare the server, and confirms the plan
+// checkMoveApproval refuses a move to which the user has not consented. Otherwise it changes the digests in a to the
+// ones that the server knows. If onlyPrepares is set, the user has agreed to prepare the server, and confirms the plan
 // later.
 func (g moveGuard) checkMoveApproval(ctx context.Context, q api.PlanQuery, a *api.Approval, onlyPrepares bool) error {
 	switch now, moved, err := g.detectMove(ctx); {
