@@ -1,3 +1,5 @@
+// Package client sends the requests of package api.
+//
 // Commands, the terminal and gateways all use the same client. They only differ in their Transport.
 package client
 

@@ -67,7 +67,7 @@ func (p Preferences) listValue(key string) (values []string) {
 // boolValue reports whether the value of a key is "true".
 func (p Preferences) boolValue(key string) bool { return p.value(key) == "true" }
 
-// Mail returns the sender for e-mails. files is the transport to use if the preferences ask for messages to be written
+// Mail returns the sender for e-mails. files is the transport to use if the preferences ask for writing messages
 // to files. resolve returns the password that a reference such as ${secret:mail} stands for.
 func (p Preferences) Mail(files mail.Folder, resolve func(string) (string, error)) (mail.Sender, error) {
 	sender := mail.Sender{From: p.value("mail.from"), To: p.listValue("email.default.recipients")}

@@ -1,3 +1,5 @@
+// Package report creates documents about applications from templates.
+//
 // The template language is a subset of Handlebars: the language of recipe templates, plus the blocks each, if, unless,
 // with, all and is-key.
 package report
