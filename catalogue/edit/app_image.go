@@ -113,7 +113,7 @@ func (p *program) describeForImage() (*compose.Program, error) {
 
 	for _, n := range p.description.Needs {
 		if n.Schema != "" {
-			p.project.Warn(detect.SourceLine{File: n.Schema},
+			p.project.Warn(detect.Place{File: n.Schema},
 				"nothing creates these tables; load the file into %s once",
 				n.Service)
 		}
@@ -229,7 +229,7 @@ func (d *Draft) noteFindings(p *program, app *compose.Application) {
 		case n.At.File == "":
 			d.note("%s", p.rewriteInitHints(n.Reason()))
 		default:
-			d.note("%s: %s", p.sourceLocation(detect.SourceLine(n.At)), p.rewriteInitHints(n.Reason()))
+			d.note("%s: %s", p.sourceLocation(detect.Place(n.At)), p.rewriteInitHints(n.Reason()))
 		}
 	}
 

@@ -82,7 +82,7 @@ func (p *program) readText(name string) string {
 }
 
 // sourceLocation formats a location in the program's source, with a path that is relative to the application.
-func (p *program) sourceLocation(at detect.SourceLine) string {
+func (p *program) sourceLocation(at detect.Place) string {
 	at.File = path.Join(p.Source, at.File)
 	return at.String()
 }

@@ -27,7 +27,7 @@ func (p *Project) Assets(requiresScript bool) Assets {
 	}
 
 	// Remove the finding of chooseLanguage, which says that this file is not built.
-	p.Findings = slices.DeleteFunc(p.Findings, func(f Finding) bool { return f.At == SourceLine{File: "package.json"} })
+	p.Findings = slices.DeleteFunc(p.Findings, func(f Finding) bool { return f.At == Place{File: "package.json"} })
 
 	manager := "npm"
 	install := "npm install"

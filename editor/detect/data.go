@@ -26,7 +26,7 @@ var (
 
 // lineWithBaseDir returns a source line, followed by the definition of its base folder if that is a variable in the
 // same file.
-func (p *Project) lineWithBaseDir(at SourceLine) string {
+func (p *Project) lineWithBaseDir(at Place) string {
 	line := p.LineAt(at)
 	if m := fileNameConstant.FindStringSubmatch(line); m != nil { // another line may join it to a folder
 		line += regexp.MustCompile(`.*(?:join\w*\(|resolve\(| / ).*\b` + m[1] + `\b.*`).FindString(p.Code(at.File))
@@ -54,7 +54,7 @@ func baseDirOf(file, line string) string {
 
 // findData adds the files and folders in which the code keeps data to d.Data, because a new image would lose them.
 func (p *Project) findData(d *Description) {
-	add := func(at SourceLine, name string) {
+	add := func(at Place, name string) {
 		trailingSlash := name[len(strings.TrimSuffix(name, "/")):]
 		name = strings.TrimPrefix(name, "/")
 		if relativeToFile.MatchString(p.lineWithBaseDir(at)) {
@@ -77,9 +77,9 @@ func (p *Project) findData(d *Description) {
 		name = path.Clean(name)
 		looksLikeNewFolder := !p.Has(name) && path.Ext(name) == ""
 		if !filepath.IsLocal(name) || name == "." {
-			p.Fail(SourceLine{File: "--keep " + name}, "name a file or a folder inside the project")
+			p.Fail(Place{File: "--keep " + name}, "name a file or a folder inside the project")
 		} else if p.dirHasCode(name) {
-			p.Fail(SourceLine{File: "--keep " + name},
+			p.Fail(Place{File: "--keep " + name},
 				"a volume would hide the changes of its source files; name the files with data")
 		} else if p.HasDir(name) || looksLikeNewFolder {
 			name += "/"
@@ -154,12 +154,12 @@ func joinQuotedParts(quoted string) string {
 
 // findWrittenFile returns the first JSON, CSV or pickle file that a source file writes, named directly or by a
 // constant. It returns "" if there is none.
-func (p *Project) findWrittenFile(source string) (SourceLine, string) {
+func (p *Project) findWrittenFile(source string) (Place, string) {
 	text := p.Code(source)
 	isMentioned := func(ext string) bool { return strings.Contains(text, ext) }
 	if toolingFile.MatchString(source) ||
 		!slices.ContainsFunc([]string{".json", ".csv", ".pkl", ".pickle"}, isMentioned) {
-		return SourceLine{}, ""
+		return Place{}, ""
 	}
 
 	for _, call := range writeCall.FindAllStringSubmatchIndex(text, -1) {
@@ -177,7 +177,7 @@ func (p *Project) findWrittenFile(source string) (SourceLine, string) {
 		}
 	}
 
-	return SourceLine{}, ""
+	return Place{}, ""
 }
 
 func (d *Description) splitData() (files, folders []string) {

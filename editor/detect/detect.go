@@ -241,7 +241,7 @@ func (p *Project) chooseLanguage(languages []Language) (Language, error) {
 
 	for _, other := range found {
 		if other.Name != found[index].Name && !other.Weak {
-			p.Note(SourceLine{File: other.manifest}, "it is not built, because this is taken for a %s project; "+
+			p.Note(Place{File: other.manifest}, "it is not built, because this is taken for a %s project; "+
 				"if it is %s: roboconf init --from %s", found[index].Name, other.Name, other.manifest)
 		}
 	}

@@ -18,8 +18,8 @@ type Local struct {
 	Database string `json:"database,omitempty"`
 	// Legacy is set if the program's driver needs an old server. At is then empty, unless the address is hard-coded
 	// too.
-	Legacy bool       `json:"legacy,omitempty"`
-	At     SourceLine `json:"-"`
+	Legacy bool  `json:"legacy,omitempty"`
+	At     Place `json:"-"`
 }
 
 const (
@@ -126,11 +126,11 @@ func (p *Project) searchHardCoded(pattern *regexp.Regexp) []Match {
 }
 
 // connectionSettingsNear returns the connection settings near a line. The nearest setting of each kind is used.
-func (p *Project) connectionSettingsNear(at SourceLine) Local {
+func (p *Project) connectionSettingsNear(at Place) Local {
 	l := Local{At: at}
 	var endedAbove, endedBelow bool
 	for _, distance := range []int{0, 1, -1, 2, -2, 3, -3, 4, -4, 5, -5} {
-		line := p.LineAt(SourceLine{at.File, at.Line + distance})
+		line := p.LineAt(Place{at.File, at.Line + distance})
 		blockEnded := &endedAbove
 		if distance > 0 {
 			blockEnded = &endedBelow

@@ -73,7 +73,7 @@ func TestServersOnLocalhost(t *testing.T) {
 
 		got := d.Needs[0].Local
 		if got != nil {
-			got.At = SourceLine{}
+			got.At = Place{}
 		}
 		if (got == nil) != (c.want == nil) || (got != nil && *got != *c.want) {
 			t.Errorf("%s in %s: got %+v, want %+v", c.service, c.code, got, c.want)

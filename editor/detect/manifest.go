@@ -28,7 +28,7 @@ func (p *Project) JSON(name string, into any) bool {
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok && p.Has(name) {
 		p.Fail(lineAtOffset(name, text, int(syntax.Offset)-1), "this is not valid JSON: %v", err)
 	} else if p.Has(name) {
-		p.Fail(SourceLine{File: name}, "this is no JSON object")
+		p.Fail(Place{File: name}, "this is no JSON object")
 	}
 
 	return false
@@ -51,7 +51,7 @@ func stripJSONComments(text string) string {
 func (p *Project) TOML(name string, into any) bool {
 	err := toml.Unmarshal([]byte(p.Text(name)), into)
 	if err != nil {
-		at := SourceLine{File: name}
+		at := Place{File: name}
 		if placed, ok := errors.AsType[*toml.DecodeError](err); ok {
 			at.Line, _ = placed.Position()
 		}
@@ -70,9 +70,9 @@ func (p *Project) XML(name string, into any) bool {
 
 	err := d.Decode(into)
 	if syntax, ok := errors.AsType[*xml.SyntaxError](err); ok {
-		p.Fail(SourceLine{name, syntax.Line}, "this is not valid XML: %s", syntax.Msg)
+		p.Fail(Place{name, syntax.Line}, "this is not valid XML: %s", syntax.Msg)
 	} else if err != nil && p.Has(name) {
-		p.Fail(SourceLine{File: name}, "this is not valid XML: %v", err)
+		p.Fail(Place{File: name}, "this is not valid XML: %v", err)
 	}
 
 	return err == nil
@@ -81,23 +81,23 @@ func (p *Project) XML(name string, into any) bool {
 // WarnUnlessUTF8 adds a finding if a file is saved in an encoding that a tool of the build cannot read.
 func (p *Project) WarnUnlessUTF8(name, tool string) {
 	if _, form, err := textfile.Read(p.fsys, name); err == nil && p.Has(name) && form.Encoding != textfile.UTF8 {
-		p.Warn(SourceLine{File: name}, "it is saved as %s, which %s cannot read; save it as UTF-8", form.Encoding, tool)
+		p.Warn(Place{File: name}, "it is saved as %s, which %s cannot read; save it as UTF-8", form.Encoding, tool)
 	}
 }
 
 // Declared returns the runtime version that the project declares outside of its manifest, or "" if there is none. The
 // version is the first word in the first of the files, such as .nvmrc, or else the entry for one of the tools in the
 // file of asdf or mise.
-func (p *Project) Declared(files []string, tools ...string) (string, SourceLine) {
+func (p *Project) Declared(files []string, tools ...string) (string, Place) {
 	for _, name := range append(slices.Clone(files), ".tool-versions") {
 		for n, line := range strings.Split(p.Text(name), "\n") {
 			line, _, _ = strings.Cut(line, "#")
 			words := strings.Fields(line)
 			switch {
 			case name != ".tool-versions" && len(words) > 0:
-				return strings.Trim(words[0], `"'`), SourceLine{name, n + 1}
+				return strings.Trim(words[0], `"'`), Place{name, n + 1}
 			case len(words) > 1 && slices.Contains(tools, words[0]):
-				return words[1], SourceLine{name, n + 1}
+				return words[1], Place{name, n + 1}
 			}
 		}
 	}
@@ -112,5 +112,5 @@ func (p *Project) Declared(files []string, tools ...string) (string, SourceLine)
 		}
 	}
 
-	return "", SourceLine{}
+	return "", Place{}
 }

@@ -48,14 +48,14 @@ type Project struct {
 	err               error
 }
 
-// SourceLine is a line of a file of the project.
-type SourceLine struct {
+// Place is a line of a file of the project.
+type Place struct {
 	File string
 	Line int // starts at 1; 0 stands for the whole file
 }
 
 // String returns FILE:LINE.
-func (p SourceLine) String() string {
+func (p Place) String() string {
 	if p.Line == 0 {
 		return p.File
 	}
@@ -64,7 +64,7 @@ func (p SourceLine) String() string {
 
 // Finding is something that was assumed or left out, with its fix.
 type Finding struct {
-	At   SourceLine
+	At   Place
 	Text i18n.Text
 	// Urgent is set if the program is unlikely to work until the user acts.
 	Urgent bool
@@ -129,7 +129,7 @@ func (p *Project) Glob(patterns ...string) (names []string) {
 func (p *Project) Text(name string) string {
 	text, err := p.readText(name)
 	if err != nil {
-		p.Fail(SourceLine{File: name}, "%v", err)
+		p.Fail(Place{File: name}, "%v", err)
 	}
 	return text
 }
@@ -153,12 +153,12 @@ func (p *Project) readText(name string) (string, error) {
 }
 
 // Find returns the first line of a file that contains text, or the whole file if there is no such line.
-func (p *Project) Find(name, text string) SourceLine {
+func (p *Project) Find(name, text string) Place {
 	return lineAtOffset(name, p.Text(name), strings.Index(p.Text(name), text))
 }
 
 // LineAt returns the text of a source line, or "" if at stands for a whole file.
-func (p *Project) LineAt(at SourceLine) string {
+func (p *Project) LineAt(at Place) string {
 	n := 0
 	for line := range strings.SplitSeq(p.Code(at.File), "\n") {
 		n++
@@ -170,16 +170,16 @@ func (p *Project) LineAt(at SourceLine) string {
 	return ""
 }
 
-func lineAtOffset(name, text string, offset int) SourceLine {
+func lineAtOffset(name, text string, offset int) Place {
 	if offset < 0 {
-		return SourceLine{File: name}
+		return Place{File: name}
 	}
-	return SourceLine{name, 1 + strings.Count(text[:min(offset, len(text))], "\n")}
+	return Place{name, 1 + strings.Count(text[:min(offset, len(text))], "\n")}
 }
 
 // Match is a match of Search.
 type Match struct {
-	At SourceLine
+	At Place
 	// Groups holds the whole match, followed by its groups.
 	Groups []string
 }
@@ -246,12 +246,12 @@ func (p *Project) codeFiles() []string {
 }
 
 // Note adds a finding about something that was assumed or left out.
-func (p *Project) Note(at SourceLine, format i18n.Text, args ...any) {
+func (p *Project) Note(at Place, format i18n.Text, args ...any) {
 	p.addFinding(Finding{at, i18n.Textf(format, args...), false})
 }
 
 // Warn adds a finding on which the user must act.
-func (p *Project) Warn(at SourceLine, format i18n.Text, args ...any) {
+func (p *Project) Warn(at Place, format i18n.Text, args ...any) {
 	p.addFinding(Finding{at, i18n.Textf(format, args...), true})
 }
 
@@ -262,7 +262,7 @@ func (p *Project) addFinding(f Finding) {
 }
 
 // Fail rejects the project. Only the first failure is kept.
-func (p *Project) Fail(at SourceLine, format i18n.Text, args ...any) {
+func (p *Project) Fail(at Place, format i18n.Text, args ...any) {
 	if p.err == nil {
 		p.err = i18n.Errorf("%s: %s", at, i18n.Textf(format, args...))
 	}
@@ -270,7 +270,7 @@ func (p *Project) Fail(at SourceLine, format i18n.Text, args ...any) {
 
 // ChooseApp returns the program that the user chose among names. Without a choice it returns the first program, and
 // adds a finding if there are others.
-func (p *Project) ChooseApp(at SourceLine, names []string) string {
+func (p *Project) ChooseApp(at Place, names []string) string {
 	p.Apps = names
 
 	switch {

@@ -127,7 +127,7 @@ func ParseNeeds(words []string) ([]Service, error) {
 type Need struct {
 	Service Service
 	Driver  string // "" if the user asked for it
-	At      SourceLine
+	At      Place
 	// Local is set if the code looks for the service on localhost.
 	Local *Local
 	// Schema is the SQL file that creates the tables. It is "" if the program creates them itself, or has none.
@@ -135,7 +135,7 @@ type Need struct {
 }
 
 // Need proposes a service, unless it is proposed already.
-func (d *Description) Need(s Service, driver string, at SourceLine) {
+func (d *Description) Need(s Service, driver string, at Place) {
 	if !slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service == s }) {
 		d.Needs = append(d.Needs, Need{Service: s, Driver: driver, At: at})
 	}
@@ -154,7 +154,7 @@ func (p *Project) finalizeNeeds(d *Description) {
 	if p.Needs != nil {
 		d.Needs = nil
 		for _, s := range p.Needs {
-			d.Need(s, "", SourceLine{})
+			d.Need(s, "", Place{})
 		}
 	} else if mariaDBIndex >= 0 && hasPostgreSQL {
 		p.Note(d.Needs[mariaDBIndex].At,

@@ -161,7 +161,7 @@ func (p *Project) readAptfile(d *Description) {
 		if debianName.MatchString(e.Name) {
 			names = append(names, e.Name)
 		} else {
-			p.Warn(SourceLine{packages.Aptfile, e.Line},
+			p.Warn(Place{packages.Aptfile, e.Line},
 				"%s is no Debian package, and is left out; install it in the Dockerfile", e.Name)
 		}
 	}

@@ -19,7 +19,7 @@ func (p *Project) finalizeRelease(d *Description, hasDriver bool) {
 	case line != "" || slices.ContainsFunc(p.Commands(), migrationCommand.MatchString):
 		d.Release = line
 	case d.Release != "" && !d.needsSQL() && !keepsDataInFiles:
-		p.Note(SourceLine{File: p.Manifest}, "no migration runs, because the application has no database of its own; "+
+		p.Note(Place{File: p.Manifest}, "no migration runs, because the application has no database of its own; "+
 			"for one, write into a Procfile: release: %s", d.Release)
 		d.Release = ""
 	case d.Release == "" && canRunSetup && p.keepsPlainSQLite(d):
@@ -93,7 +93,7 @@ func (p *Project) findSchema(s Service) string {
 
 	at := slices.IndexFunc(files, func(name string) bool { return path.Base(name) == "schema.sql" })
 	if at < 0 && len(files) > 1 {
-		p.Note(SourceLine{File: files[0]},
+		p.Note(Place{File: files[0]},
 			"no tables are created, because %s has some too; name the right file schema.sql", files[1])
 		return ""
 	}

@@ -63,7 +63,7 @@ func (p *Project) warnOfSharedVolumes(d *Description) {
 	first := map[string]string{}
 	for _, v := range d.Volumes() {
 		if other, shared := first[v.Name]; shared {
-			p.Warn(SourceLine{}, "%s and %s share the volume %s, so their files overwrite each other; "+
+			p.Warn(Place{}, "%s and %s share the volume %s, so their files overwrite each other; "+
 				"export the files, then rename one volume in the key volumes of each recipe", other, v.Dir, v.Name)
 			continue
 		}

@@ -13,15 +13,15 @@ type Conflict struct {
 	// Lines is the smallest set of lines that no order can satisfy together. It is nil if the search gave up.
 	Lines   []rollout.Line
 	Reasons []i18n.Text
-	// Fixes lists the alternatives, the best first. Each has a plan, which has not been simulated yet.
-	Fixes []Fix
+	// Cures lists the alternatives, the best first. Each has a plan, which has not been simulated yet.
+	Cures []Cure
 
 	// unfixable is true if the conflict is caused by a job that has already run, which no edit of a line can change.
 	unfixable bool
 }
 
-// Fix is another way to apply the same change.
-type Fix struct {
+// Cure is another way to apply the same change.
+type Cure struct {
 	Text i18n.Text // such as `add the line "surge Web by 1"`, or "push --at-once"
 	Plan Plan
 	// AtOnce and Back are the options of the Want that Plan was made for. They are only set if the fix changes no line.
@@ -212,14 +212,14 @@ func (o *orderer) rollbackConflict() *Conflict {
 
 // findFixes returns the small changes to the lines or the options that make a plan possible. Dropping a line is the
 // last resort.
-func (c *Conflict) findFixes(want Want, have Have, lines []rollout.Line) (fixes []Fix) {
+func (c *Conflict) findFixes(want Want, have Have, lines []rollout.Line) (fixes []Cure) {
 	if c.unfixable {
 		return nil
 	}
 
 	tryLines := func(text i18n.Text, lines []rollout.Line) {
 		if p := makeOrderedPlan(want, have, lines); p.Conflict == nil {
-			fixes = append(fixes, Fix{Text: text, Plan: p})
+			fixes = append(fixes, Cure{Text: text, Plan: p})
 		}
 	}
 
@@ -261,7 +261,7 @@ func (c *Conflict) findFixes(want Want, have Have, lines []rollout.Line) (fixes 
 	if !want.AtOnce {
 		want.AtOnce = true
 		if p := makeOrderedPlan(want, have, lines); p.Conflict == nil {
-			fixes = append(fixes, Fix{Text: i18n.Raw(command), Plan: p, AtOnce: true, Back: want.Back})
+			fixes = append(fixes, Cure{Text: i18n.Raw(command), Plan: p, AtOnce: true, Back: want.Back})
 		}
 		want.AtOnce = false
 	}

@@ -48,7 +48,7 @@ func Make(want Want, have Have) Plan {
 	}
 
 	if p.Conflict != nil {
-		p.Conflict.Fixes = p.Conflict.findFixes(want, have, lines)
+		p.Conflict.Cures = p.Conflict.findFixes(want, have, lines)
 	}
 
 	return p

@@ -155,7 +155,7 @@ func TestPlansOfStrategies(t *testing.T) {
 		lines := planline.Strings(append(p.Notes(), p.Lines()...))
 		if c := p.Conflict; c != nil {
 			lines = append([]string{c.Headline().String()}, i18n.Strings(c.Reasons)...)
-			for _, fix := range c.Fixes {
+			for _, fix := range c.Cures {
 				lines = append(lines, i18n.Textf("cure: %s", fix.Text).String())
 			}
 		} else {

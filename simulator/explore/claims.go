@@ -142,7 +142,7 @@ func (r *playback) judgeConflict() {
 		Files: r.rolloutFiles(),
 	}
 
-	for _, fix := range slices.Backward(conflict.Fixes) {
+	for _, fix := range slices.Backward(conflict.Cures) {
 		if !fix.AtOnce && !fix.Back {
 			d.Cure = fix.Text
 		}

@@ -171,7 +171,7 @@ func isImageMachineOrJob(g *model.Graph, typ string) bool {
 func Refusal(s Scene) *api.Conflict {
 	if c := s.Plan.Conflict; c != nil {
 		refusal := &api.Conflict{Headline: c.Headline(), Reasons: c.Reasons}
-		for _, fix := range c.Fixes {
+		for _, fix := range c.Cures {
 			s.Plan = fix.Plan
 			if r := simulate(s); r.Violations == nil && !r.Abandoned && r.Unfinished == "" {
 				refusal.Cures = append(refusal.Cures, api.Cure{Kind: cureKindOf(fix), Text: fix.Text, Gaps: r.Gaps()})
@@ -194,7 +194,7 @@ func Refusal(s Scene) *api.Conflict {
 }
 
 // cureKindOf returns the kind of a fix in the API.
-func cureKindOf(fix plan.Fix) api.CureKind {
+func cureKindOf(fix plan.Cure) api.CureKind {
 	switch {
 	case fix.Back:
 		return api.CureBackAtOnce

@@ -145,8 +145,8 @@ func TestBrokenInvariantMayOnlyNotGetWorse(t *testing.T) {
 
 func TestOnlyCuresThatWorkAreNamed(t *testing.T) {
 	s := release(t, "at least 2 Web", "DB")
-	wrong := unguarded(Scene{Plan: s.Plan.Conflict.Fixes[0].Plan}, "at least 1 Web").Plan
-	s.Plan.Conflict.Fixes = append(s.Plan.Conflict.Fixes, plan.Fix{Text: "hope", Plan: wrong})
+	wrong := unguarded(Scene{Plan: s.Plan.Conflict.Cures[0].Plan}, "at least 1 Web").Plan
+	s.Plan.Conflict.Cures = append(s.Plan.Conflict.Cures, plan.Cure{Text: "hope", Plan: wrong})
 
 	text := strings.Join(planline.Strings(present.Conflict(*Refusal(s))), "\n")
 	if !strings.Contains(text, "This gives a plan: push --at-once\n") || !strings.Contains(text, "no Web serves") ||

@@ -41,7 +41,7 @@ func Describe(p *detect.Project) *detect.Description {
 
 	programs := findPrograms(p, w)
 	if len(programs) == 0 {
-		p.Fail(detect.SourceLine{File: p.Manifest},
+		p.Fail(detect.Place{File: p.Manifest},
 			"no package is a program, with package main and func main; a library cannot be started")
 		return nil
 	}
@@ -66,7 +66,7 @@ func Describe(p *detect.Project) *detect.Description {
 			names[n] = program.name
 		}
 
-		chosen := programs[slices.Index(names, p.ChooseApp(detect.SourceLine{File: p.Manifest}, names))]
+		chosen := programs[slices.Index(names, p.ChooseApp(detect.Place{File: p.Manifest}, names))]
 		main := buildOutput{chosen, cmp.Or(expectedOutputFile(p), "bin/"+chosen.name)}
 		if !slices.Contains(outputs, main) {
 			outputs = slices.Insert(outputs, 0, main)
@@ -91,7 +91,7 @@ func proposeServices(p *detect.Project, w workspace, d *detect.Description) {
 
 	for _, name := range slices.Sorted(maps.Keys(drivers)) {
 		if len(w.modules) == 0 && importsModule(p, name) { // go mod tidy will add the module
-			w.requires = append(w.requires, requirement{path: name, at: detect.SourceLine{File: p.Manifest}})
+			w.requires = append(w.requires, requirement{path: name, at: detect.Place{File: p.Manifest}})
 		}
 	}
 
@@ -214,7 +214,7 @@ func buildStages(p *detect.Project, w workspace, v version, outputs []buildOutpu
 	vendored := p.Has("vendor/modules.txt")
 	needsSums := !vendored && !w.isWorkspace && len(w.requires) > 0
 	if needsSums && !p.Has("go.sum") {
-		p.Note(detect.SourceLine{File: goMod},
+		p.Note(detect.Place{File: goMod},
 			"go.sum is missing, so the modules are not pinned to their content; run go mod tidy, and commit it")
 		flags = " -mod=mod"
 	}

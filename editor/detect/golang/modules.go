@@ -33,12 +33,12 @@ type workspace struct {
 type requirement struct {
 	path   string // without its major version
 	direct bool
-	at     detect.SourceLine
+	at     detect.Place
 }
 
 type declaredVersion struct {
 	text string
-	at   detect.SourceLine
+	at   detect.Place
 }
 
 func readWorkspace(p *detect.Project) workspace {
@@ -80,7 +80,7 @@ func (w *workspace) readModule(p *detect.Project, dir string) {
 	}
 
 	if mod.Module == nil {
-		p.Fail(detect.SourceLine{File: name}, "it has no line module; add one, such as: module example.com/shop")
+		p.Fail(detect.Place{File: name}, "it has no line module; add one, such as: module example.com/shop")
 		return
 	}
 
@@ -132,12 +132,12 @@ func moduleDir(p *detect.Project, file, named string, line *modfile.Line) (dir s
 	return dir, found
 }
 
-func sourceLineOf(file string, line *modfile.Line) detect.SourceLine {
-	return detect.SourceLine{File: file, Line: line.Start.Line}
+func sourceLineOf(file string, line *modfile.Line) detect.Place {
+	return detect.Place{File: file, Line: line.Start.Line}
 }
 
 func failWithParseError(p *detect.Project, name string, err error) {
-	at := detect.SourceLine{File: name}
+	at := detect.Place{File: name}
 	if list, ok := errors.AsType[modfile.ErrorList](err); ok && len(list) > 0 {
 		at.Line = list[0].Pos.Line
 		err = list[0].Err

@@ -47,7 +47,7 @@ type module struct {
 // dependency is a runtime dependency of the program.
 type dependency struct {
 	artifact string
-	at       detect.SourceLine
+	at       detect.Place
 }
 
 // buildTool is Maven or Gradle, with the files of one project.
@@ -215,7 +215,7 @@ func chooseModule(p *detect.Project, modules []module) module {
 		names[n] = m.dir
 	}
 
-	return programs[slices.Index(names, p.ChooseApp(detect.SourceLine{File: p.Manifest}, names))]
+	return programs[slices.Index(names, p.ChooseApp(detect.Place{File: p.Manifest}, names))]
 }
 
 var (

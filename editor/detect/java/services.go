@@ -123,7 +123,7 @@ func proposeServices(p *detect.Project, d *detect.Description, m module, modules
 }
 
 // keepH2Data moves the folder of an H2 database to a volume.
-func keepH2Data(p *detect.Project, d *detect.Description, file string, at detect.SourceLine) {
+func keepH2Data(p *detect.Project, d *detect.Description, file string, at detect.Place) {
 	if dir := path.Dir(path.Clean(file)); strings.HasPrefix(file, "./") && dir != "." && !strings.Contains(dir, "..") {
 		d.Data = append(d.Data, dir+"/")
 	} else {

@@ -10,7 +10,7 @@ import (
 
 type declaredVersion struct {
 	text string
-	at   detect.SourceLine
+	at   detect.Place
 }
 
 // defaultVersion is the version for a project that declares none, and for the fallback. newestVersion is the latest

@@ -80,7 +80,7 @@ func (p *project) planInstallation() (plan installation) {
 		strings.Contains(p.Text(".yarnrc"), "yarn-offline-mirror")
 	if p.hasCommittedPackages() { // a later copy would mix them with the installed packages
 		plan.sourceFirst = true
-		p.Note(detect.SourceLine{File: p.root.file},
+		p.Note(detect.Place{File: p.root.file},
 			"git sees node_modules, so each change installs again; let git ignore that folder")
 	}
 

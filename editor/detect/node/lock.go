@@ -18,7 +18,7 @@ type lockedDependencies func(m *manifest) map[string]string
 // checkLockFile reports whether the lock file was made for the current dependencies. If not, it adds a finding.
 func (p *project) checkLockFile(pm packageManager) bool {
 	if at := p.Find(pm.lockFile, "\n<<<<<<< "); at.Line > 0 {
-		p.Fail(detect.SourceLine{File: pm.lockFile, Line: at.Line + 1},
+		p.Fail(detect.Place{File: pm.lockFile, Line: at.Line + 1},
 			"a merge left a conflict; run %s install, and commit the result", pm.tool)
 	}
 
@@ -39,7 +39,7 @@ func (p *project) checkLockFile(pm packageManager) bool {
 
 		// Only pnpm refuses a lock file with extra packages.
 		if pm.tool == pnpm && len(have) > len(want) && !strings.Contains(p.Text(m.file), "peerDependencies") {
-			p.Note(detect.SourceLine{File: pm.lockFile}, "it has packages that %s no longer names; run pnpm install, "+
+			p.Note(detect.Place{File: pm.lockFile}, "it has packages that %s no longer names; run pnpm install, "+
 				"and commit the result", m.file)
 			return false
 		}
@@ -102,7 +102,7 @@ func (p *project) readPNPMLock(name string) lockedDependencies {
 	}
 
 	if yaml.Unmarshal([]byte(head), &lock) != nil {
-		p.Fail(detect.SourceLine{File: name}, "this is no lock file of pnpm; delete it, and run pnpm install")
+		p.Fail(detect.Place{File: name}, "this is no lock file of pnpm; delete it, and run pnpm install")
 	}
 
 	return func(m *manifest) map[string]string {

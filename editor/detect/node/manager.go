@@ -53,7 +53,7 @@ func (p *project) chooseManager() packageManager {
 		case chosen == "":
 			chosen = other
 		case chosen != other:
-			p.Note(detect.SourceLine{File: lock}, "it is not used, because %s installs the dependencies; "+
+			p.Note(detect.Place{File: lock}, "it is not used, because %s installs the dependencies; "+
 				`delete it, or name %s as "packageManager" in package.json`, chosen, other)
 		}
 	}
@@ -135,7 +135,7 @@ func (p *project) declaredManager() (tool, string) {
 
 func (p *project) managerWithoutLock() tool {
 	if lock := p.First("bun.lock", "bun.lockb"); lock != "" {
-		p.Note(detect.SourceLine{File: lock},
+		p.Note(detect.Place{File: lock},
 			"Bun is not supported, so its versions are not used; commit a package-lock.json")
 	}
 

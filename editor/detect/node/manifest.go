@@ -68,7 +68,7 @@ func firstKey(m map[string]string, names []string) string {
 func (m *manifest) path(name string) string { return path.Join(m.dir, name) }
 
 // lineOf returns the line of a key or a dependency in a manifest.
-func (p *project) lineOf(m *manifest, key string) detect.SourceLine {
+func (p *project) lineOf(m *manifest, key string) detect.Place {
 	if at := p.Find(m.file, `"`+key+`"`); at.Line > 0 {
 		return at
 	}
@@ -105,7 +105,7 @@ func (p *project) manifestIn(dir string) *manifest {
 func (p *project) decodeYAML(name, text string, into any) {
 	var value map[string]any
 	if err := yaml.Unmarshal([]byte(text), &value); err != nil {
-		p.Fail(detect.SourceLine{File: name}, "this cannot be read: %s", strings.Join(strings.Fields(err.Error()), " "))
+		p.Fail(detect.Place{File: name}, "this cannot be read: %s", strings.Join(strings.Fields(err.Error()), " "))
 	} else if data, err := json.Marshal(value); err == nil {
 		_ = json.Unmarshal(data, into) // a value of an unexpected type is left out
 	}

@@ -80,7 +80,7 @@ func (p *project) isPrebuilt(site *static.Site) bool {
 
 func (p *project) describeSite(site *static.Site) *detect.Description {
 	if site.Dir == ".." || strings.HasPrefix(site.Dir, "../") {
-		p.Fail(detect.SourceLine{File: p.app.file}, "the build writes to %s, which is outside of the project", site.Dir)
+		p.Fail(detect.Place{File: p.app.file}, "the build writes to %s, which is outside of the project", site.Dir)
 	}
 
 	plan := p.planInstallation()
@@ -106,7 +106,7 @@ func (p *project) describeProgram() *detect.Description {
 
 		d.Worker = p.Start == "" && len(start) > 0 && p.isWorker(start[len(start)-1])
 		if d.Worker {
-			p.Note(detect.SourceLine{File: p.app.file}, "nothing seems to listen, so the program runs as a worker; "+
+			p.Note(detect.Place{File: p.app.file}, "nothing seems to listen, so the program runs as a worker; "+
 				"if it serves HTTP, add a Procfile with the line: web: %s", d.Start)
 		}
 	} else {
@@ -127,7 +127,7 @@ func (p *project) describeProgram() *detect.Description {
 	build := p.buildCommands(commands)
 	hasNoBuild := len(build)+len(p.members) == 0 && p.root.Scripts["postinstall"] == ""
 	if name := p.First("client/package.json", "frontend/package.json"); name != "" && hasNoBuild {
-		p.Note(detect.SourceLine{File: name},
+		p.Note(detect.Place{File: name},
 			"it is not built; if the program serves its pages, add to the scripts of package.json: "+
 				`"build": "cd %s && npm install && npm run build"`, path.Dir(name))
 	}
@@ -167,7 +167,7 @@ func (p *project) checkCommands(lines []string, commands []command) {
 
 	for _, line := range lines {
 		if p.usesPlugAndPlay() && line != "" && !strings.Contains(line, "yarn ") {
-			p.Warn(detect.SourceLine{File: p.manager.lockFile},
+			p.Warn(detect.Place{File: p.manager.lockFile},
 				"with Plug'n'Play, only Yarn finds the packages; write: yarn %s", line)
 		}
 	}

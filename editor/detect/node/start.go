@@ -90,7 +90,7 @@ func (p *project) chooseApp() {
 	rootIsApp := p.detectFramework(p.root).name != "" && !p.Has("nx.json")
 	apps = append(apps, examples...)
 	if len(apps) > 0 && (p.App != "" || !rootIsApp) {
-		p.app = p.manifestIn(p.ChooseApp(detect.SourceLine{File: p.root.file}, apps))
+		p.app = p.manifestIn(p.ChooseApp(detect.Place{File: p.root.file}, apps))
 		p.entry = p.app
 	}
 }

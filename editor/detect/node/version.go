@@ -77,7 +77,7 @@ type version struct {
 }
 
 // declaredVersion returns the Node range that the project declares, and the line that declares it.
-func (p *project) declaredVersion() (string, detect.SourceLine) {
+func (p *project) declaredVersion() (string, detect.Place) {
 	if text, at := p.Declared([]string{".nvmrc", ".node-version", p.app.path(".nvmrc")}, "nodejs", "node"); text != "" {
 		return text, at
 	}
@@ -93,7 +93,7 @@ func (p *project) declaredVersion() (string, detect.SourceLine) {
 		}
 	}
 
-	return "*", detect.SourceLine{File: p.root.file}
+	return "*", detect.Place{File: p.root.file}
 }
 
 func (p *project) chooseVersion() version {
@@ -142,7 +142,7 @@ var engineStrict = regexp.MustCompile(`(?m)^(engine-strict\s*=|engineStrict:)\s*
 
 // findLegacyLimit returns the dependency that needs the oldest Node, that Node version, and the line of the dependency.
 // If there is no such dependency, it returns the default version.
-func (p *project) findLegacyLimit() (pin i18n.Text, node uint64, at detect.SourceLine) {
+func (p *project) findLegacyLimit() (pin i18n.Text, node uint64, at detect.Place) {
 	// npm 7, from 2020, rewrites lock files of format 1. Libraries of that time call functions that Node 22 and 23 have
 	// removed.
 	node = preferredMajors[0]
@@ -155,7 +155,7 @@ func (p *project) findLegacyLimit() (pin i18n.Text, node uint64, at detect.Sourc
 		// npm 7 and later would have written the hidden lock file.
 		pin = i18n.Raw("node_modules")
 		node = 20
-		at = detect.SourceLine{File: p.root.file}
+		at = detect.Place{File: p.root.file}
 	}
 
 	for _, limit := range legacyLimits {

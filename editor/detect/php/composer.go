@@ -52,7 +52,7 @@ func parseRange(text string) (*semver.Constraints, error) {
 func (c composer) chooseVersion(p *detect.Project) string {
 	var ranges []*semver.Constraints
 	fitsRanges := func(r *semver.Constraints) bool { return detect.ChooseVersion(versions, append(ranges, r)...) != "" }
-	require := func(r *semver.Constraints, text string, at detect.SourceLine) {
+	require := func(r *semver.Constraints, text string, at detect.Place) {
 		if r == nil || detect.ChooseVersion(versions, r) == "" {
 			p.Fail(at, "there is no usable image of PHP %s; name a version such as %s", text, versions[0])
 		} else if fitsRanges(r) {
@@ -92,7 +92,7 @@ func (c composer) installSteps(p *detect.Project, beforeSource detect.Step) dete
 	}
 
 	if !p.Has(lockFile) && len(c.requiredPackages()) > 0 {
-		p.Note(detect.SourceLine{File: manifestFile},
+		p.Note(detect.Place{File: manifestFile},
 			"%s is missing, so the packages are not pinned; run composer install, and commit it", lockFile)
 	}
 

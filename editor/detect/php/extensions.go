@@ -59,10 +59,10 @@ var (
 
 // findExtensions returns the extensions that the project declares or calls, and proposes their services unless a
 // framework has already chosen them.
-func findExtensions(p *detect.Project, c composer, d *detect.Description) map[string]detect.SourceLine {
-	wanted := map[string]detect.SourceLine{}
+func findExtensions(p *detect.Project, c composer, d *detect.Description) map[string]detect.Place {
+	wanted := map[string]detect.Place{}
 	hasChosen := d.Release != ""
-	propose := func(driver string, at detect.SourceLine) {
+	propose := func(driver string, at detect.Place) {
 		service, known := drivers[driver]
 		isDecided := hasChosen && service.IsSQL()
 		if known && !isDecided {
@@ -111,7 +111,7 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 	for service, name := range defaultDrivers {
 		usesPredis := service == detect.Redis && c.requires("predis/predis")
 		if slices.Contains(services, service) && !usesPredis {
-			wanted[name] = detect.SourceLine{}
+			wanted[name] = detect.Place{}
 		}
 	}
 
@@ -120,7 +120,7 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 
 // installExtensions returns the step that adds the extensions and Composer to the official image, and the equivalent
 // Debian packages for the fallback.
-func installExtensions(p *detect.Project, wanted map[string]detect.SourceLine, version string,
+func installExtensions(p *detect.Project, wanted map[string]detect.Place, version string,
 	withComposer bool,
 ) (detect.Step, []string) {
 	var debian, headers, bundled, pecl, lines []string

@@ -127,7 +127,7 @@ func (p *project) allowHosts(settings []detect.Match) {
 // noteAboutDefaultStart adds a finding about the default start command, unless the user wrote another command.
 func (p *project) noteAboutDefaultStart(file string, text i18n.Text) {
 	if p.Start == "" && p.Processes[detect.WebProcess] == "" {
-		p.Note(detect.SourceLine{File: file}, "%s", text)
+		p.Note(detect.Place{File: file}, "%s", text)
 	}
 }
 

@@ -40,7 +40,7 @@ var onDemandLibraries = map[string]*regexp.Regexp{
 // guessLibraries adds the well-known libraries that a program without a manifest imports, and warns about the others.
 func (p *project) guessLibraries() {
 	var unknown []string
-	var first detect.SourceLine
+	var first detect.Place
 	for _, m := range p.Search(importLine, ".py") {
 		module := m.Groups[1]
 		beside := path.Join(path.Dir(m.At.File), module)

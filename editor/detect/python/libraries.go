@@ -77,7 +77,7 @@ func (p *project) addMissingLibraries() {
 	for _, server := range []string{"gunicorn", "uvicorn", "hypercorn", "daphne"} {
 		if slices.Contains(words, server) && !p.usesLibrary(server) {
 			p.addedLibraries = append(p.addedLibraries, server)
-			p.Note(detect.SourceLine{File: p.Manifest},
+			p.Note(detect.Place{File: p.Manifest},
 				"%s is added, because it serves the program; list it to fix its version", server)
 		}
 	}

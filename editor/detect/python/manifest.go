@@ -24,7 +24,7 @@ type library struct {
 	// pin is the library's version if it is fixed, or else the highest allowed version. It is "" if any version will
 	// do.
 	pin string
-	at  detect.SourceLine
+	at  detect.Place
 	// indirect is set if only a lock file lists the library.
 	indirect bool
 }
@@ -42,7 +42,7 @@ func normalizeName(name string) string {
 }
 
 // declareLibrary adds the library of a specifier. It returns false if the text is not a specifier.
-func (p *project) declareLibrary(specifier string, at detect.SourceLine) bool {
+func (p *project) declareLibrary(specifier string, at detect.Place) bool {
 	m := requirement.FindStringSubmatch(strings.TrimSpace(specifier))
 	if m == nil {
 		return false
@@ -66,7 +66,7 @@ func (p *project) recordLockedVersion(file, name, version string) {
 		p.libraries = append(p.libraries, library{
 			name:     normalizeName(name),
 			pin:      version,
-			at:       detect.SourceLine{File: file},
+			at:       detect.Place{File: file},
 			indirect: true,
 		})
 	}
@@ -202,7 +202,7 @@ type requirements struct {
 	// local is set if a line installs a file or folder of the project.
 	local bool
 	// skipped are the lines that cannot be installed.
-	skipped []detect.SourceLine
+	skipped []detect.Place
 }
 
 var (
@@ -221,7 +221,7 @@ func (p *project) readRequirements(file string, r *requirements) {
 	r.files = append(r.files, file)
 
 	for n, line := range strings.Split(p.Text(file), "\n") {
-		at := detect.SourceLine{File: file, Line: n + 1}
+		at := detect.Place{File: file, Line: n + 1}
 		line = strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(comment.ReplaceAllString(line, "")), `\`))
 		p.installer.needsGit = p.installer.needsGit || strings.Contains(line, "git+")
 		isBareURL := strings.Contains(line, "://") && !strings.Contains(line, " @ ")

@@ -51,7 +51,7 @@ func (p *project) chooseProgram(names []string) string {
 	if p.Start != "" || usesProcfile {
 		return names[0]
 	}
-	return p.ChooseApp(detect.SourceLine{File: p.Manifest}, names)
+	return p.ChooseApp(detect.Place{File: p.Manifest}, names)
 }
 
 // installedScripts returns the commands that a package installs.
@@ -151,7 +151,7 @@ func (p *project) findApplication() bool {
 	if setsUpAsScript || unguardedRun.MatchString(script) {
 		p.desc.Start = detect.Line("python %s", file)
 		if p.Start == "" && len(p.Processes) == 0 {
-			p.Note(detect.SourceLine{File: file},
+			p.Note(detect.Place{File: file},
 				"it runs as a script, with the server that it starts itself, because an import would "+
 					"skip its setup; to choose another: roboconf init --start COMMAND")
 		}

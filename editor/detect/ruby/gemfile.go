@@ -17,7 +17,7 @@ const gemfile, lockfile = "Gemfile", "Gemfile.lock"
 // bundle holds the content of the Gemfile and its lock file. The Gemfile is a program, so it is read with patterns.
 type bundle struct {
 	// direct holds the gems that the Gemfile names outside of the development groups.
-	direct map[string]detect.SourceLine
+	direct map[string]detect.Place
 	// locked holds the versions of all gems.
 	locked map[string]string
 }
@@ -32,7 +32,7 @@ var (
 func readBundle(p *detect.Project) bundle {
 	p.WarnUnlessUTF8(gemfile, "Bundler")
 
-	b := bundle{map[string]detect.SourceLine{}, map[string]string{}}
+	b := bundle{map[string]detect.Place{}, map[string]string{}}
 	var end string // the line that closes the current development group
 	for n, line := range strings.Split(p.Text(gemfile), "\n") {
 		line, _, _ = strings.Cut(line, "#")
@@ -47,7 +47,7 @@ func readBundle(p *detect.Project) bundle {
 		case m == nil && developmentGroup.MatchString(line):
 			end = line[:len(line)-len(strings.TrimLeft(line, " \t"))] + "end"
 		case m != nil && !developmentGroup.MatchString(line):
-			b.direct[m[1]] = detect.SourceLine{File: gemfile, Line: n + 1}
+			b.direct[m[1]] = detect.Place{File: gemfile, Line: n + 1}
 		}
 	}
 
@@ -192,7 +192,7 @@ func gemfileVariables(p *detect.Project) detect.Step {
 // installSteps returns the steps that install the gems, run beforeSource, and copy the source.
 func installSteps(p *detect.Project, beforeSource detect.Step) detect.Step {
 	if !p.Has(lockfile) {
-		p.Note(detect.SourceLine{File: gemfile},
+		p.Note(detect.Place{File: gemfile},
 			"%s is missing, so the gems are not pinned; run bundle install, and commit it", lockfile)
 	}
 
@@ -203,7 +203,7 @@ func installSteps(p *detect.Project, beforeSource detect.Step) detect.Step {
 	}
 
 	if readsFiles.MatchString(text) || slices.Contains(dirs, ".") {
-		p.Note(detect.SourceLine{File: gemfile},
+		p.Note(detect.Place{File: gemfile},
 			"it reads other files of the project, so each change of the source installs the gems again")
 		return detect.Steps(beforeSource, detect.Copy(".", "."), detect.Run("bundle install"))
 	}

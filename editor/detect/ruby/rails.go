@@ -14,18 +14,18 @@ func isRails(p *detect.Project) bool {
 }
 
 // findEnabledOption returns the line that sets a Rails option to true, if there is one.
-func findEnabledOption(p *detect.Project, option string) (at detect.SourceLine, found bool) {
+func findEnabledOption(p *detect.Project, option string) (at detect.Place, found bool) {
 	pattern := regexp.MustCompile(`(?m)^[ \t]*config\.` + option + `[ \t]*=[ \t]*true`)
 	for _, name := range []string{productionFile, applicationFile} {
 		if text := p.Code(name); pattern.MatchString(text) {
-			return detect.SourceLine{
+			return detect.Place{
 				File: name,
 				Line: 1 + strings.Count(text[:pattern.FindStringIndex(text)[0]], "\n"),
 			}, true
 		}
 	}
 
-	return detect.SourceLine{}, false
+	return detect.Place{}, false
 }
 
 // describeRails fills in the description of a Rails project, and returns the steps that compile its assets. Rails is
@@ -72,7 +72,7 @@ func checkSettings(p *detect.Project, b bundle) {
 	if at, requires := findEnabledOption(p, "require_master_key"); requires {
 		p.Warn(at, "Rails does not start or compile its assets without its key; remove this line, and "+key)
 	} else if name := p.First("config/credentials/production.yml.enc", "config/credentials.yml.enc"); name != "" {
-		p.Note(detect.SourceLine{File: name}, "these credentials are empty without their key; if they are used, "+key)
+		p.Note(detect.Place{File: name}, "these credentials are empty without their key; if they are used, "+key)
 	}
 
 	for _, worker := range [][2]string{

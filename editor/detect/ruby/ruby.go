@@ -93,7 +93,7 @@ func findStartCommand(p *detect.Project, b bundle, d *detect.Description) {
 		d.Start = "bundle exec " + rackServers[at].line
 
 		if rackServers[at].gem == "rack" && !b.includesGem("webrick", "rackup") {
-			p.Warn(detect.SourceLine{File: gemfile}, "no gem serves config.ru; run: bundle add puma")
+			p.Warn(detect.Place{File: gemfile}, "no gem serves config.ru; run: bundle add puma")
 		}
 
 	case len(sinatra) > 0: // in production it listens on all addresses, and reads PORT

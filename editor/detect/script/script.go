@@ -80,7 +80,7 @@ func describe(p *detect.Project) *detect.Description {
 	}
 
 	if at := slices.IndexFunc(p.Files, otherManifest.MatchString); at >= 0 {
-		p.Fail(detect.SourceLine{File: p.Files[at]},
+		p.Fail(detect.Place{File: p.Files[at]},
 			"this language is not recognised; write a Dockerfile for it, and run roboconf init again")
 	}
 

@@ -56,7 +56,7 @@ func Folder(p *detect.Project) string {
 }
 
 // Root returns the folder that the Staticfile names, or "" if it names none.
-func Root(p *detect.Project) (string, detect.SourceLine) {
+func Root(p *detect.Project) (string, detect.Place) {
 	root, at := readSetting(p, "root")
 	if root == "" {
 		return "", at
@@ -71,14 +71,14 @@ func Root(p *detect.Project) (string, detect.SourceLine) {
 }
 
 // readSetting returns a value from the Staticfile, or "" if it is not set.
-func readSetting(p *detect.Project, key string) (string, detect.SourceLine) {
+func readSetting(p *detect.Project, key string) (string, detect.Place) {
 	for n, line := range strings.Split(p.Text(staticfile), "\n") {
 		if value, found := strings.CutPrefix(line, key+":"); found {
 			value, _, _ = strings.Cut(value, " #")
-			return strings.Trim(value, " \t\"'"), detect.SourceLine{File: staticfile, Line: n + 1}
+			return strings.Trim(value, " \t\"'"), detect.Place{File: staticfile, Line: n + 1}
 		}
 	}
-	return "", detect.SourceLine{}
+	return "", detect.Place{}
 }
 
 // Site is a folder of pages.
