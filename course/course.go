@@ -84,8 +84,8 @@ func (c *Course) Find(word string) int {
 	return -1
 }
 
-// Own returns the built-in course.
-func Own() *Course {
+// Builtin returns the built-in course.
+func Builtin() *Course {
 	c, err := readBuiltinCourse()
 	if err != nil {
 		panic("course: " + err.Error()) // a test reads it, so this cannot fail

@@ -56,8 +56,9 @@ func (d Desk) WasReset(e *Exercise) bool {
 	return err == nil
 }
 
-// Back swaps the current work with the copy that Reset made, deletes the notes, and returns the folder of the exercise.
-func (d Desk) Back(e *Exercise) (string, error) {
+// UndoReset swaps the current work with the copy that Reset made, deletes the notes, and returns the folder of the
+// exercise.
+func (d Desk) UndoReset(e *Exercise) (string, error) {
 	dir := d.Dir(e)
 
 	if !d.WasReset(e) {
@@ -113,11 +114,11 @@ func (d Desk) createFolder(e *Exercise) error {
 	if err := os.MkdirAll(d.Root, 0o755); err != nil {
 		return i18n.Errorf("create the folder of the exercises: %w", err)
 	}
-	return Lay(d.Dir(e), translateComments(e.Start, d.Language))
+	return CreateFolder(d.Dir(e), translateComments(e.Start, d.Language))
 }
 
-// Lay atomically creates the folder dir with the given files. It fails if dir already exists.
-func Lay(dir string, files Project) error {
+// CreateFolder atomically creates the folder dir with the given files. It fails if dir already exists.
+func CreateFolder(dir string, files Project) error {
 	if _, err := os.Lstat(dir); !errors.Is(err, fs.ErrNotExist) {
 		return i18n.Errorf("create %s: it already exists", dir)
 	}

@@ -9,7 +9,7 @@ import (
 // The work is kept until the user resets the exercise. Back swaps the two versions.
 func TestDesk(t *testing.T) {
 	d := Desk{Root: filepath.Join(t.TempDir(), "exercises")}
-	e := Own().Exercises[0]
+	e := Builtin().Exercises[0]
 	graph := filepath.Join(d.Root, e.Name, "graph", "main.graph")
 	sees := func(step, want string, dir string, err error) {
 		t.Helper()
@@ -22,7 +22,7 @@ func TestDesk(t *testing.T) {
 	start := e.Start["graph/main.graph"]
 	dir, err := d.Open(e)
 	sees("first", start, dir, err)
-	if _, err := d.Back(e); err == nil {
+	if _, err := d.UndoReset(e); err == nil {
 		t.Error("something was brought back that never was")
 	}
 
@@ -34,9 +34,9 @@ func TestDesk(t *testing.T) {
 	sees("later", "mine", dir, err)
 	dir, err = d.Reset(e)
 	sees("again", start, dir, err)
-	dir, err = d.Back(e)
+	dir, err = d.UndoReset(e)
 	sees("back", "mine", dir, err)
-	dir, err = d.Back(e)
+	dir, err = d.UndoReset(e)
 	sees("forth", start, dir, err)
 	if left, _ := os.ReadDir(d.Root); len(left) != 2 {
 		t.Errorf("%v is left", left)

@@ -38,7 +38,7 @@ func TestPackAndUnpack(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	want := Own()
+	want := Builtin()
 	if got.Name != "room" || len(got.Exercises) != len(want.Exercises) {
 		t.Fatalf("%q has %d exercises", got.Name, len(got.Exercises))
 	}
@@ -126,7 +126,7 @@ func TestUnpackRefuses(t *testing.T) {
 // Lay writes only inside its folder, whatever the names of the files are.
 func TestLayStaysInside(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "a")
-	if err := Lay(dir, Project{"../b": "x"}); err == nil || !strings.Contains(err.Error(), "is outside") {
+	if err := CreateFolder(dir, Project{"../b": "x"}); err == nil || !strings.Contains(err.Error(), "is outside") {
 		t.Errorf("got %v", err)
 	}
 

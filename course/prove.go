@@ -18,8 +18,8 @@ import (
 	"github.com/roboconf/workbench/simulator/weak"
 )
 
-// Open returns the checks that are not met yet.
-func (e *Exercise) Open(n Now) (open []Check) {
+// UnmetChecks returns the checks that are not met yet.
+func (e *Exercise) UnmetChecks(n Now) (open []Check) {
 	for _, c := range e.Checks {
 		if !c.Holds(n) {
 			open = append(open, c)
@@ -33,7 +33,7 @@ func (e *Exercise) Open(n Now) (open []Check) {
 func (e *Exercise) Prove(lang diag.Language) error {
 	var problems errorList
 	now, _ := e.evaluateProject(e.Start, nil, 0)
-	if len(e.Checks) > 0 && len(e.Open(now)) == 0 {
+	if len(e.Checks) > 0 && len(e.UnmetChecks(now)) == 0 {
 		problems.add(e.Name+"/"+definitionFile, 0, "the start already passes all checks")
 	}
 
@@ -43,7 +43,7 @@ func (e *Exercise) Prove(lang diag.Language) error {
 			problems.add(e.Name+"/solution.story", 0, "%s", f)
 		}
 
-		for _, c := range e.Open(now) {
+		for _, c := range e.UnmetChecks(now) {
 			if e.canProve(c) {
 				problems.add(e.Name+"/solution", 0, "the solution does not pass %q%s",
 					c.Line, e.explainUnmet(c, now, lang))
@@ -166,9 +166,9 @@ func (e *Exercise) evaluateProject(p Project, story *scenario.Story, seed uint64
 	return now, failed
 }
 
-// Shown returns the solution as text for the student: the added packages, the changed files, and then the steps of the
-// run.
-func (e *Exercise) Shown(lang diag.Language) string {
+// SolutionText returns the solution as text for the student: the added packages, the changed files, and then the steps
+// of the run.
+func (e *Exercise) SolutionText(lang diag.Language) string {
 	var b strings.Builder
 	for _, name := range e.Added {
 		fmt.Fprintf(&b, "roboconf add %s\n\n", name)

@@ -72,7 +72,7 @@ func TestChecksOfRealRuns(t *testing.T) {
 }
 
 func TestRepairAndSecondCopy(t *testing.T) {
-	c := Own()
+	c := Builtin()
 	repair := c.Exercises[c.Find("repair")]
 	weak := c.Exercises[c.Find("weak-point")]
 	if now, _ := repair.evaluateProject(repair.Solution, repair.Story, 1); !parsed(t, "machine replaced").Holds(now) {
@@ -93,7 +93,7 @@ func TestOnceLastsUntilAReset(t *testing.T) {
 	e := &Exercise{Name: "e", Checks: []Check{parsed(t, "once all started")}}
 	solved := func() bool {
 		n, _ := d.Notes(e)
-		return e.Open(Now{Reached: n.Reached}) == nil
+		return e.UnmetChecks(Now{Reached: n.Reached}) == nil
 	}
 
 	for _, story := range []string{"", "deploy all\nsettle\n"} {
@@ -114,7 +114,7 @@ func TestOnceLastsUntilAReset(t *testing.T) {
 func TestExercisesShowPanes(t *testing.T) {
 	each(t, func(t *testing.T, e *Exercise) {
 		for done := range e.Steps {
-			if e.Shows(done) == nil {
+			if e.PanesAfter(done) == nil {
 				t.Errorf("step %d shows no pane", e.Steps[done].Item)
 			}
 		}
@@ -140,7 +140,7 @@ func TestCommentsAreFrenchForFrenchStudents(t *testing.T) {
 }
 
 func TestStormCountsTheStepsBeforeTheRepair(t *testing.T) {
-	e, now := Own().Exercises[21], lamp(t, "")
+	e, now := Builtin().Exercises[21], lamp(t, "")
 	for _, accepted := range []bool{false, true} {
 		now.Run = &Run{Trace: &trace.Trace{}, Rules: []manager.RuleStatus{{Name: "replace-lost", Accepted: accepted}}}
 		if e.Steps[3].Holds(now) != accepted || e.Steps[4].Holds(now) {

@@ -32,9 +32,9 @@ func Panes() []string {
 	return strings.Fields("editor files instances inspector topology problems weak timeline rules logs promote commands")
 }
 
-// Shows returns the panes that the student needs for the next items of the task, when the given number of steps is
+// PanesAfter returns the panes that the student needs for the next items of the task, when the given number of steps is
 // done.
-func (e *Exercise) Shows(steps int) (panes []string) {
+func (e *Exercise) PanesAfter(steps int) (panes []string) {
 	first := 1
 	if steps > 0 {
 		first += e.Steps[steps-1].Item

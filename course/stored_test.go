@@ -11,7 +11,7 @@ import (
 // Users keep the folder that an earlier version of exercise 13 gave them, with events and a second rule.
 func TestStoredElasticExerciseCanBeSolved(t *testing.T) {
 	const check = "Check http://localhost:8404/load THAT sessions "
-	e := Own().Exercises[12]
+	e := Builtin().Exercises[12]
 	stored := maps.Clone(e.Solution)
 	maps.Copy(stored, Project{
 		".roboconf/check":            "X_PROBE_CLOSE_THRESHOLDS = warning\n",
@@ -26,8 +26,8 @@ func TestStoredElasticExerciseCanBeSolved(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		if now, failed := e.evaluateProject(stored, story, 1); len(failed)+len(e.Open(now)) > 0 {
-			t.Errorf("%s: failed %q, open %v", accept, failed, e.Open(now))
+		if now, failed := e.evaluateProject(stored, story, 1); len(failed)+len(e.UnmetChecks(now)) > 0 {
+			t.Errorf("%s: failed %q, open %v", accept, failed, e.UnmetChecks(now))
 		}
 	}
 }

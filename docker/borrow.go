@@ -20,8 +20,8 @@ const roleBorrower = "borrower"
 // errUsesHostPrograms explains why an image with roleBorrower cannot be changed or used on another host.
 var errUsesHostPrograms = i18n.Errorf("it uses the programs of this host")
 
-// ErrElsewhere is returned when the engine runs on another host, so that it cannot mount folders of this host.
-var ErrElsewhere = i18n.Errorf("the programs of this host can be used only by an engine on this host, not by the one at")
+// ErrRemoteEngine is returned when the engine runs on another host, so that it cannot mount folders of this host.
+var ErrRemoteEngine = i18n.Errorf("the programs of this host can be used only by an engine on this host, not by the one at")
 
 // ImportFrame creates an image that uses the programs of this host. It is the last resort, for hosts that have neither
 // Debian packages nor a network.
@@ -48,7 +48,7 @@ func (e *Engine) ImportFrame(ctx context.Context, i Image, progress Progress) er
 // checkSharesFiles returns an error if the engine cannot mount folders of this host.
 func (e *Engine) checkSharesFiles(ctx context.Context) error {
 	if !e.canMountHostFiles(ctx) {
-		return i18n.Errorf("%w %s", ErrElsewhere, e.host)
+		return i18n.Errorf("%w %s", ErrRemoteEngine, e.host)
 	}
 	return nil
 }
@@ -83,7 +83,7 @@ func (e *Engine) usesHostPrograms(ctx context.Context, tag string) (bool, error)
 // hostProgramMounts returns the read-only mounts that give a container the programs of this host.
 func hostProgramMounts() []mount.Mount {
 	var list []mount.Mount
-	for _, dir := range hostimage.Lent("/") {
+	for _, dir := range hostimage.HostFoldersToMount("/") {
 		list = append(list, mount.Mount{Type: mount.TypeBind, Source: "/" + dir, Target: "/" + dir, ReadOnly: true})
 	}
 	return list

@@ -50,7 +50,7 @@ func (e *Engine) PrepareFallback(
 	ctx context.Context, f Fallback, progress Progress,
 ) (name, contents string, err error) {
 	i := f.imageOn(BaseOf(f.Debian))
-	if name, err = e.Existing(ctx, i); err == nil && name == "" { // the caller has just found no registry
+	if name, err = e.FindExistingTag(ctx, i); err == nil && name == "" { // the caller has just found no registry
 		name, err = e.Prepare(ctx, i, progress)
 	}
 

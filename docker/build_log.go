@@ -244,7 +244,7 @@ func (l *buildLog) newVertex(name string) *buildStep {
 	s := &buildStep{name: name}
 	if step := vertexStep.FindStringSubmatch(name); step != nil {
 		n, _ := strconv.Atoi(step[2])
-		s.line = l.file.Step(step[1], n)
+		s.line = l.file.LineOfStep(step[1], n)
 	} else if base := vertexBase.FindStringSubmatch(name); base != nil {
 		s.base = FamiliarName(base[1])
 		at := slices.IndexFunc(l.file, func(i dockerfile.Instruction) bool {

@@ -273,8 +273,8 @@ func (e *Engine) Version() string { return e.api.ClientVersion() }
 // Close closes the connection.
 func (e *Engine) Close() error { return e.api.Close() }
 
-// Left returns the names of all containers, networks, volumes and images of a deployment that still exist.
-func (e *Engine) Left(ctx context.Context, deployment string) ([]string, error) {
+// ListLeftovers returns the names of all containers, networks, volumes and images of a deployment that still exist.
+func (e *Engine) ListLeftovers(ctx context.Context, deployment string) ([]string, error) {
 	filters := client.Filters{}.Add("label", LabelDeployment+"="+deployment)
 	found, err := e.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
 	if err != nil {

@@ -181,7 +181,7 @@ func (e *Engine) ImageID(ctx context.Context, i Image) (id string, current bool,
 	}
 
 	// Earlier releases did not set labelBase.
-	if i.Foreign() == "" || found.Config == nil || found.Config.Labels[labelBase] == "" {
+	if i.UserBaseImage() == "" || found.Config == nil || found.Config.Labels[labelBase] == "" {
 		return found.ID, true, nil
 	}
 
@@ -251,8 +251,8 @@ func (e *Engine) fetchImage(ctx context.Context, i Image, progress Progress) err
 	return e.buildByInstalling(ctx, from, i, progress)
 }
 
-// Foreign returns the name of the user's image on which packages must be installed, or "" if there is none.
-func (i Image) Foreign() string {
+// UserBaseImage returns the name of the user's image on which packages must be installed, or "" if there is none.
+func (i Image) UserBaseImage() string {
 	if i.On == nil || i.canBuildFromHost() {
 		return ""
 	}
@@ -387,7 +387,7 @@ func (e *Engine) importFromHost(ctx context.Context, i Image, progress Progress)
 			"this host to a network", missing)
 	}
 
-	if err := host.Finished(packages); err != nil {
+	if err := host.CheckFullyInstalled(packages); err != nil {
 		return i18n.Errorf("build an image from this host's packages: %w", err)
 	}
 
@@ -460,9 +460,9 @@ func (e *Engine) importImage(ctx context.Context, i Image, changes []string, fil
 	return nil
 }
 
-// Forget removes an image that Prepare tagged. It succeeds if the image does not exist, and refuses to remove an image
-// that Roboconf did not make.
-func (e *Engine) Forget(ctx context.Context, tag string) error {
+// RemoveOwnImage removes an image that Prepare tagged. It succeeds if the image does not exist, and refuses to remove
+// an image that Roboconf did not make.
+func (e *Engine) RemoveOwnImage(ctx context.Context, tag string) error {
 	found, err := e.api.ImageInspect(ctx, tag)
 	labelled := found.Config != nil && found.Config.Labels[LabelRole] != ""
 	switch {

@@ -51,9 +51,9 @@ func FamiliarName(name string) string {
 	return reference.FamiliarString(reference.TagNameOnly(named))
 }
 
-// Pinned returns the name of one of the engine's images, followed by the digest that the image has in its registry. An
-// image that has never been in the registry has no digest, so its name is returned unchanged.
-func (e *Engine) Pinned(ctx context.Context, name string) (string, error) {
+// NameWithDigest returns the name of one of the engine's images, followed by the digest that the image has in its
+// registry. An image that has never been in the registry has no digest, so its name is returned unchanged.
+func (e *Engine) NameWithDigest(ctx context.Context, name string) (string, error) {
 	found, err := e.api.ImageInspect(ctx, name)
 	if err != nil {
 		return name, i18n.Errorf("inspect the image %s: %w", name, shortenError(err))

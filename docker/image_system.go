@@ -80,9 +80,9 @@ func (i Image) substituteForHost(host debian.System) (_ Image, differs bool) {
 	return i, differs
 }
 
-// Existing returns the tag under which the engine has an image, or "" if the engine lacks it. A substitute for the
-// image is accepted as long as the engine has nothing on which the image itself can be built.
-func (e *Engine) Existing(ctx context.Context, i Image) (string, error) {
+// FindExistingTag returns the tag under which the engine has an image, or "" if the engine lacks it. A substitute for
+// the image is accepted as long as the engine has nothing on which the image itself can be built.
+func (e *Engine) FindExistingTag(ctx context.Context, i Image) (string, error) {
 	if exists, err := e.Has(ctx, i.Tag); err != nil || exists {
 		return i.Tag, err
 	}
@@ -98,7 +98,7 @@ func (e *Engine) Existing(ctx context.Context, i Image) (string, error) {
 		}
 	}
 
-	return e.Existing(ctx, substitute)
+	return e.FindExistingTag(ctx, substitute)
 }
 
 // prepareOrSubstitute prepares an image, or its substitute if no registry or no mirror answers for it.

@@ -67,7 +67,7 @@ func TestAFailedPullIsReportedAndSpoilsNothing(t *testing.T) {
 			t.Errorf("%s, %v; want %s after %s", tag, err, want, &said)
 		}
 
-		if tag, err := e.Existing(t.Context(), wanted); err != nil || tag != want {
+		if tag, err := e.FindExistingTag(t.Context(), wanted); err != nil || tag != want {
 			t.Errorf("%s exists, %v; want %s", tag, err, want)
 		}
 

@@ -22,7 +22,7 @@ import (
 // buildByInstalling creates the image i by installing its packages on the image from.
 func (e *Engine) buildByInstalling(ctx context.Context, from string, i Image, progress Progress) error {
 	changes := imageChanges("machine", i.Packages)
-	if i.Foreign() != "" {
+	if i.UserBaseImage() != "" {
 		base, err := e.Config(ctx, from)
 		if err != nil {
 			return err

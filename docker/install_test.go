@@ -35,12 +35,12 @@ func TestTheSamePackagesAreTheSameImage(t *testing.T) {
 // Targets of the Java platform name an image that it generates: no registry has it.
 func TestGeneratedImages(t *testing.T) {
 	i := ImageOf(map[string]string{keyImage: "demo", keyGenerate: "true"})
-	if i.Tag != "demo" || i.Pull != "" || i.On == nil || i.On.Tag != Base().Tag || i.Foreign() != "" {
+	if i.Tag != "demo" || i.Pull != "" || i.On == nil || i.On.Tag != Base().Tag || i.UserBaseImage() != "" {
 		t.Errorf("%+v", i)
 	}
 
 	if i := ImageOf(map[string]string{keyImage: "demo", keyGenerate: "true", keyPackages: "jq"}); i.On == nil ||
-		i.On.Tag != "demo" || i.Foreign() != "" {
+		i.On.Tag != "demo" || i.UserBaseImage() != "" {
 		t.Errorf("with packages: %+v", i)
 	}
 

@@ -61,11 +61,11 @@ func TestOnlyOwnThingsAreListedAndRemoved(t *testing.T) {
 		t.Errorf("images: %+v, %v", list, err)
 	}
 
-	if e.RemoveVolume(t.Context(), "of-the-user") == nil || e.Forget(t.Context(), "debian:12") == nil {
+	if e.RemoveVolume(t.Context(), "of-the-user") == nil || e.RemoveOwnImage(t.Context(), "debian:12") == nil {
 		t.Error("a volume or an image of the user is not refused")
 	}
 
-	if err := e.RemoveBeside(t.Context(), "staging"); err != nil {
+	if err := e.RemoveSidecar(t.Context(), "staging"); err != nil {
 		t.Error(err)
 	}
 }

@@ -200,9 +200,9 @@ func (r hostRoute) isolationReason() i18n.Text {
 	return ""
 }
 
-// Apart returns why the containers of a network cannot reach programs on this host. It returns "" if only a firewall
-// could keep them from the gateway, which TryAgent finds out.
-func (e *Engine) Apart(ctx context.Context, n Network) (i18n.Text, error) {
+// IsolationReason returns why the containers of a network cannot reach programs on this host. It returns "" if only a
+// firewall could keep them from the gateway, which TryAgent finds out.
+func (e *Engine) IsolationReason(ctx context.Context, n Network) (i18n.Text, error) {
 	route := hostRoute{host: e.host}
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", netip.AddrPortFrom(n.Gateway, 0).String())
 	switch {

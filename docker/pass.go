@@ -15,8 +15,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Made is an image that Prepare created or that was loaded.
-type Made struct {
+// PreparedImage is an image that Prepare created or that was loaded.
+type PreparedImage struct {
 	Tag      string    `json:"tag"`
 	Packages []string  `json:"packages"` // requested packages
 	Bytes    int64     `json:"bytes"`
@@ -24,13 +24,13 @@ type Made struct {
 }
 
 // Images returns the images that Prepare created, sorted by tag.
-func (e *Engine) Images(ctx context.Context) ([]Made, error) {
+func (e *Engine) Images(ctx context.Context) ([]PreparedImage, error) {
 	found, err := e.api.ImageList(ctx, client.ImageListOptions{Filters: client.Filters{}.Add("label", LabelPackages)})
 	if err != nil {
 		return nil, i18n.Errorf("list the images: %w", err)
 	}
 
-	list := []Made{}
+	list := []PreparedImage{}
 	for _, i := range found.Items {
 		if _, ours := i.Labels[LabelPackages]; !ours {
 			continue // the engine ignored the filter
@@ -42,7 +42,7 @@ func (e *Engine) Images(ctx context.Context) ([]Made, error) {
 			}
 
 			packages := strings.FieldsFunc(i.Labels[LabelPackages], func(r rune) bool { return r == ',' })
-			list = append(list, Made{
+			list = append(list, PreparedImage{
 				Tag:      tag,
 				Packages: packages,
 				Bytes:    i.Size,
@@ -51,7 +51,7 @@ func (e *Engine) Images(ctx context.Context) ([]Made, error) {
 		}
 	}
 
-	slices.SortFunc(list, func(x, y Made) int { return strings.Compare(x.Tag, y.Tag) })
+	slices.SortFunc(list, func(x, y PreparedImage) int { return strings.Compare(x.Tag, y.Tag) })
 	return list, nil
 }
 

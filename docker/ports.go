@@ -232,7 +232,7 @@ func (h *Handler) assignPorts(
 		}
 
 		kept := h.ports.Kept(k.Domain, k.App)
-		port := kept.Of(r)
+		port := kept.PortOf(r)
 		if slices.Contains(refused, port) && kept.Opened(r) { // only a plan may move it
 			return &target.Error{
 				Op:     i18n.Key("create the machine"),

@@ -70,7 +70,7 @@ func TestOpenedPortMovesOnlyInPlans(t *testing.T) {
 	plan := func(port uint16) error { return store.Keep("d", "shop", []hostport.Choice{{Request: r, Port: port}}) }
 	refuse := func(port uint16) error { return h.assignPorts(t.Context(), e, k, []publishedPort{p}, []uint16{port}) }
 	err := errors.Join(plan(8000), refuse(8000))
-	if got := store.Kept("d", "shop").Of(r); err != nil || got != 8001 {
+	if got := store.Kept("d", "shop").PortOf(r); err != nil || got != 8001 {
 		t.Fatalf("a port that was never open: %d, %v", got, err)
 	}
 
@@ -78,7 +78,7 @@ func TestOpenedPortMovesOnlyInPlans(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if err := refuse(8001); err == nil || store.Kept("d", "shop").Of(r) != 8001 {
+	if err := refuse(8001); err == nil || store.Kept("d", "shop").PortOf(r) != 8001 {
 		t.Errorf("an opened port has moved: %v", err)
 	}
 

@@ -39,7 +39,7 @@ func (e *Engine) Processor(ctx context.Context) (string, error) {
 func (e *Engine) TryAgent(ctx context.Context, deployment string, agent []string) (reason i18n.Text, err error) {
 	n, err := e.Network(ctx, deployment)
 	if err == nil {
-		reason, err = e.Apart(ctx, n)
+		reason, err = e.IsolationReason(ctx, n)
 	}
 
 	if err != nil {
@@ -130,14 +130,14 @@ func (e *Engine) removeProbe(ctx context.Context, deployment string) {
 	defer cancel()
 	if exists, _ := e.Has(ctx, probeImage(deployment)); exists {
 		_ = e.removeWithVolumes(ctx, probeName(deployment))
-		_ = e.Forget(ctx, probeImage(deployment)) // RemoveNetwork tries again
+		_ = e.RemoveOwnImage(ctx, probeImage(deployment)) // RemoveNetwork tries again
 	}
 }
 
-// Sees reports whether containers can mount a path of this host. A virtual machine shares only some folders, so the
-// engine is asked to create a container from an image that it already has. The engine refuses a missing source, and
+// CanMountPath reports whether containers can mount a path of this host. A virtual machine shares only some folders, so
+// the engine is asked to create a container from an image that it already has. The engine refuses a missing source, and
 // names it in the error (errBindSourceDoesNotExist in volume/mounts of moby; Podman says "statfs PATH").
-func (e *Engine) Sees(ctx context.Context, path, image string) (bool, error) {
+func (e *Engine) CanMountPath(ctx context.Context, path, image string) (bool, error) {
 	if !isLocalSocket(e.host) || e.canMountHostFiles(ctx) {
 		return isLocalSocket(e.host), nil
 	}

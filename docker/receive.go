@@ -42,9 +42,9 @@ func receivedTag(domain, image string) string {
 	return fmt.Sprintf("%s%s%.8x", receivedPrefix(domain), tagKindName, sha256.Sum256([]byte(image)))
 }
 
-// Hold tags an image so that it is kept for a deployment, and reports whether the engine has the image. image is an ID
-// or a tag.
-func (e *Engine) Hold(ctx context.Context, domain, image string) (bool, error) {
+// HoldImage tags an image so that it is kept for a deployment, and reports whether the engine has the image. image is
+// an ID or a tag.
+func (e *Engine) HoldImage(ctx context.Context, domain, image string) (bool, error) {
 	tag := receivedTag(domain, image)
 	names := []string{image}
 	if strings.HasPrefix(image, "sha256:") {
@@ -92,7 +92,7 @@ func (e *Engine) checkSpace(ctx context.Context, size int64) error {
 // Receive loads an image for a deployment, unless the engine already has it. The image gets its name only after the
 // load, because the containerd store keeps the tag of a failed load.
 func (e *Engine) Receive(ctx context.Context, domain, image string, s transfer.Stream) error {
-	if exists, err := e.Hold(ctx, domain, image); err != nil || exists {
+	if exists, err := e.HoldImage(ctx, domain, image); err != nil || exists {
 		return err
 	}
 

@@ -160,8 +160,8 @@ func (s *Sidecar) Stop(ctx context.Context) error {
 // Words returns the last line that the program printed.
 func (s *Sidecar) Words(ctx context.Context) string { return s.engine.lastLogLine(ctx, s.Name) }
 
-// RemoveBeside removes the sidecar of a deployment with its data. It succeeds if there is none.
-func (e *Engine) RemoveBeside(ctx context.Context, deployment string) error {
+// RemoveSidecar removes the sidecar of a deployment with its data. It succeeds if there is none.
+func (e *Engine) RemoveSidecar(ctx context.Context, deployment string) error {
 	name := sidecarName(deployment)
 	found, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{})
 	if err == nil && found.Container.Config.Labels[LabelDeployment] != deployment {
@@ -175,7 +175,7 @@ func (e *Engine) RemoveBeside(ctx context.Context, deployment string) error {
 		err = e.removeDeploymentVolume(ctx, deployment, name)
 	}
 	if err == nil || isNotFound(err) {
-		err = e.Forget(ctx, sidecarImage(deployment))
+		err = e.RemoveOwnImage(ctx, sidecarImage(deployment))
 	}
 
 	if err != nil && !isNotFound(err) {

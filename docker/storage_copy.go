@@ -183,7 +183,7 @@ func (e *Engine) cleanUpCopy(ctx context.Context, volume string, complete bool) 
 		}
 	}
 
-	if err := e.Forget(ctx, copyImageTag(volume)); err != nil {
+	if err := e.RemoveOwnImage(ctx, copyImageTag(volume)); err != nil {
 		return err
 	}
 

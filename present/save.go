@@ -60,8 +60,8 @@ func (s *Save) Fail(format i18n.Text, args ...any) {
 	}
 }
 
-// Worth reports whether the save is worth reporting to the user.
-func (s Save) Worth() bool {
+// IsWorthReporting reports whether the save is worth reporting to the user.
+func (s Save) IsWorthReporting() bool {
 	return len(s.Files)+len(s.Problems)+len(slices.Concat(s.Results[:Waits]...)) > 0 || s.Migration
 }
 

@@ -310,7 +310,7 @@ func rehearse(ctx context.Context, c deployment.Plan, q api.RehearsalQuery) (api
 	scene.Enough = enough
 
 	r := rehearsal.Rehearse(scene)
-	if r.Visitor != nil && c.Holds(*r.Visitor) { // the plan already says that requests wait
+	if r.Visitor != nil && c.DelaysRequests(*r.Visitor) { // the plan already says that requests wait
 		r.Visitor = nil
 	}
 

@@ -22,7 +22,7 @@ func compareFiles(
 	folder := cmp.Or(c.New.Folder, c.Old.Folder)
 	c.Files, err = changes.Application(ctx, c.OldDir, c.NewDir, view.Current().Environment, folder)
 	if api.Require(ctx, api.Author) != nil {
-		changes.WithoutLines(c.Files)
+		changes.RemoveHunks(c.Files)
 	}
 
 	return c.Diff, err

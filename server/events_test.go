@@ -150,7 +150,7 @@ func testWatch(t *testing.T, d *fixture.Deployment, c *client.Client) {
 			app, _ := d.Manager().App(d.Name)
 			text := &model.Application{Graph: app.Graph, Instances: app.Instances, Scripts: app.Automation.Scripts}
 			text.Descriptor = deployed.Have(app).Descriptor
-			if equalViews(seen, api.View{App: app, Faults: d.Faults()}) && !deployed.Behind(seen.App, text) {
+			if equalViews(seen, api.View{App: app, Faults: d.Faults()}) && !deployed.IsBehind(seen.App, text) {
 				return
 			}
 		}

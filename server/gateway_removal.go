@@ -74,7 +74,7 @@ func (g *Gateway) handleRemoval(ctx context.Context, q api.RemovalRequest, send 
 	result.Application = api.Application{Name: f.Name, Source: f.Source}
 	result.Environment = f.Environment
 
-	result.KeptVolumes, err = f.Volumes().Saying(progress.Report).Leave(ctx, q.Volumes)
+	result.KeptVolumes, err = f.Volumes().WithProgress(progress.Report).RemoveOrKeep(ctx, q.Volumes)
 	if q.Volumes {
 		err = errors.Join(err, f.ForgetPorts())
 	}

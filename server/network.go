@@ -74,7 +74,7 @@ func (d managedApp) handleRemoval(ctx context.Context, q api.RemovalRequest, sen
 	case err != nil:
 		return err
 	case !isLastApp:
-		removal.KeptVolumes, err = f.Volumes().Saying(progress.Report).Leave(ctx, q.Volumes)
+		removal.KeptVolumes, err = f.Volumes().WithProgress(progress.Report).RemoveOrKeep(ctx, q.Volumes)
 	case there:
 		return i18n.Errorf("machines may be left: ask an administrator to finish the removal on the host of the manager")
 	case f.Platform().Regional:

@@ -110,7 +110,7 @@ func (g *Gateway) handleDataRestore(ctx context.Context, q api.DataRestoreReques
 		o.Undeploy = func(ctx context.Context) error { return g.undeployForRestore(ctx, deployed, o.Progress) }
 	}
 
-	kept, err := f.Volumes().Leave(ctx, false)
+	kept, err := f.Volumes().RemoveOrKeep(ctx, false)
 	if err == nil && (o.Undeploy != nil || kept.Volumes > 0) {
 		err = confirmRestore(ctx, cmp.Or(f.Environment, "lab"))
 	}

@@ -60,13 +60,13 @@ func (find ownerFinder) addRoutes(r router) {
 		if err != nil {
 			return err
 		}
-		return o.Trust().AllowThere(o.Source, q.Uses, time.Now())
+		return o.Trust().AllowInEnvironment(o.Source, q.Uses, time.Now())
 	})
 
 	addReply(r, api.PostAllowedRemoval, func(context.Context, api.None) (existed bool, err error) {
 		o, err := find()
 		if err == nil {
-			err = o.Trust().RemoveThere(o.Source)
+			err = o.Trust().RemoveInEnvironment(o.Source)
 		}
 
 		if errors.Is(err, trust.ErrNone) {

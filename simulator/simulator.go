@@ -270,7 +270,7 @@ func (w *World) Settle(limit time.Duration) bool {
 	w.lastActivity = w.now
 	for {
 		if quiet := w.quietTime(); w.queue.busy == 0 && quiet >= 5*w.options.Heartbeat && quiet >= w.quietPeriod() {
-			if !w.hasMessagesInTransit() && !w.manager.Undecided() {
+			if !w.hasMessagesInTransit() && !w.manager.HasScheduledWork() {
 				return true
 			}
 
@@ -296,7 +296,7 @@ func (w *World) Settle(limit time.Duration) bool {
 // AtRest reports whether only heartbeats and checks have happened for so long that nothing else will happen.
 func (w *World) AtRest() bool {
 	isQuiet := w.queue.busy == 0 && w.quietTime() >= w.quietPeriod()
-	return isQuiet && !w.hasMessagesInTransit() && !w.manager.Undecided()
+	return isQuiet && !w.hasMessagesInTransit() && !w.manager.HasScheduledWork()
 }
 
 // quietTime returns how long nothing has happened and the manager has not been waiting for an agent.

@@ -130,7 +130,7 @@ func (m *Model) workspaceActions() []pane.Action {
 		if current == nil {
 			return nil
 		}
-		return pane.Cured(m.language.fixes.Of(snap, *current, m.cfg.Language), m.cfg.Language)
+		return pane.OfferFixes(m.language.fixes.Of(snap, *current, m.cfg.Language), m.cfg.Language)
 	}
 
 	return []pane.Action{
@@ -147,11 +147,11 @@ func (m *Model) workspaceActions() []pane.Action {
 			},
 		}),
 		newAction("app.switch", "", "Show another open application", m.apps.whyCannotSwitch(), func() {
-			m.pushOverlay(overlay.NewChoiceOf("Applications side by side", m.apps.otherApplicationItems()))
+			m.pushOverlay(overlay.NewSearchList("Applications side by side", m.apps.otherApplicationItems()))
 		}),
 		newAction("app.welcome", "", "Open a sample", m.apps.whyUnsaved(), m.welcomeScreen.show),
 		newIntentAction("app.new", "", "New application",
-			pane.First(m.apps.whyCannotCreate(), m.apps.whyUnsaved()), m.apps.newApplicationPrompt()),
+			pane.FirstReason(m.apps.whyCannotCreate(), m.apps.whyUnsaved()), m.apps.newApplicationPrompt()),
 		newAction("app.quit", "ctrl+q", "Quit", "", m.quit),
 		newAction("app.save-quit", "", "Save everything, then quit", "", func() {
 			m.files.saveAllThen(func() { m.runs.confirmLeave(m.sessions.quitNow) })
@@ -258,7 +258,7 @@ func (m *Model) showHelp() {
 
 // pushOverlay opens an overlay on top of all others.
 func (m *Model) pushOverlay(layer overlay.Overlay) {
-	overlay.Speak(layer, m.theme)
+	overlay.SetLanguage(layer, m.theme)
 	m.overlays = append(m.overlays, layer)
 }
 
@@ -273,7 +273,7 @@ func (m *Model) textActions() []pane.Action {
 		newAction("text.search", "", "Find in all files: also replace", "", m.language.openSearch),
 		newAction("text.next-hit", "", "Next hit in all files", m.language.whyNoHits(), m.language.nextHit),
 		newAction("text.past", "", "Earlier texts: the versions of this file", m.language.whyNoFile(), func() {
-			m.dispatchAll(m.editor.Update(pane.Past{}))
+			m.dispatchAll(m.editor.Update(pane.ShowFileHistory{}))
 		}),
 		newAction("text.lost", "", "Unsaved text of an earlier time", lostOff, m.sessions.offerLostDraft),
 	}

@@ -165,7 +165,7 @@ func TestKeysAreUnique(t *testing.T) {
 
 				taken[a.Key] = a.ID
 
-				if reason := settings.Unsent(a.Key); reason != "" {
+				if reason := settings.UnusableKeyReason(a.Key); reason != "" {
 					t.Errorf("%s: %s needs %s: %s", name, a.ID, a.Key, reason)
 				}
 

@@ -126,7 +126,7 @@ func (ap *appController) offerForms(title i18n.Text, forms []*addForm) {
 		})
 	}
 
-	ap.pushOverlay(overlay.NewChoiceOf(title, items))
+	ap.pushOverlay(overlay.NewSearchList(title, items))
 }
 
 // addForm asks the user for the options of a package or service, and recomputes the change after each answer.
@@ -321,8 +321,8 @@ func (f *addForm) showPreview() {
 
 // previewItems returns the items of the preview of a change: its summary, its files, and the folders that are copied as
 // a whole.
-func previewItems(c *edit.Change) []pane.Sight {
-	summary := pane.Sight{Title: "Summary"}
+func previewItems(c *edit.Change) []pane.PreviewItem {
+	summary := pane.PreviewItem{Title: "Summary"}
 	for _, caution := range c.Cautions {
 		summary.Cautions = append(summary.Cautions, caution.MapRaw(oneLine))
 	}
@@ -331,11 +331,11 @@ func previewItems(c *edit.Change) []pane.Sight {
 		summary.Notes = append(summary.Notes, note.MapRaw(oneLine))
 	}
 
-	var files, folders []pane.Sight
+	var files, folders []pane.PreviewItem
 	for _, file := range c.Files {
 		if folder := c.Folder(file); folder != "" {
 			if len(folders) == 0 || folders[len(folders)-1].Title != i18n.Raw(folder+"/") {
-				folders = append(folders, pane.Sight{Title: i18n.Raw(folder + "/")})
+				folders = append(folders, pane.PreviewItem{Title: i18n.Raw(folder + "/")})
 			}
 			s := &folders[len(folders)-1]
 			s.Notes = append(s.Notes, i18n.Raw(oneLine(file.Name)))
@@ -347,14 +347,14 @@ func previewItems(c *edit.Change) []pane.Sight {
 		after, _ := textfile.Decode(file.New)
 		rows := text.Compare(before, after, 2)
 		added, removed := text.Tally(rows)
-		files = append(files, pane.Sight{
+		files = append(files, pane.PreviewItem{
 			Title:  i18n.Raw(file.Name),
 			Detail: i18n.Textf("+%d -%d", added, removed),
 			Rows:   func() []text.Row { return rows },
 		})
 	}
 
-	return slices.Concat([]pane.Sight{summary}, files, folders)
+	return slices.Concat([]pane.PreviewItem{summary}, files, folders)
 }
 
 // writeChange writes the change as one step that can be undone.

@@ -93,7 +93,7 @@ func appForm(d *edit.Draft, snap *workspace.Snapshot) *addForm {
 	}
 
 	added := d.Sources()
-	dirs := slices.Concat(sourceFolders(snap), slices.Sorted(maps.Values(added)), strings.Fields(d.UsualSource()))
+	dirs := slices.Concat(sourceFolders(snap), slices.Sorted(maps.Values(added)), strings.Fields(d.DefaultSource()))
 	for _, dir := range dirs {
 		if choice := (overlay.Choice{Value: dir}); !slices.Contains(source.Choices, choice) {
 			source.Choices = append(source.Choices, choice)

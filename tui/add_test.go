@@ -48,7 +48,7 @@ func sitAtSource(t testing.TB, w, h int, lang diag.Language) *driver {
 	}
 
 	p.Driver = drive(t, w, h, tui.Config{
-		Workspace: p.ws, Seed: 1, Getenv: getenv(), Language: lang, CreateEmpty: scaffold.Empty,
+		Workspace: p.ws, Seed: 1, Getenv: getenv(), Language: lang, CreateEmpty: scaffold.CreateEmpty,
 	}, &p.m)
 
 	return p
@@ -246,7 +246,7 @@ func TestRunsFollowAnAddedComponent(t *testing.T) {
 
 func TestAnApplicationWithoutSoftwareSaysHowToAddSome(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "empty")
-	if err := scaffold.Empty(dir); err != nil {
+	if err := scaffold.CreateEmpty(dir); err != nil {
 		t.Fatal(err)
 	}
 

@@ -28,7 +28,7 @@ type languageController struct {
 }
 
 func (lang *languageController) handleIntent(intent pane.Intent) bool {
-	r, mine := intent.(pane.Renames)
+	r, mine := intent.(pane.RenameObject)
 	if mine {
 		lang.renameSelected(r)
 	}
@@ -147,7 +147,7 @@ func (lang *languageController) goToOrChoose(title i18n.Text, spots []assist.Spo
 		for i, s := range spots {
 			items[i] = lang.spotItem(s)
 		}
-		lang.pushOverlay(overlay.NewChoiceOf(title, items))
+		lang.pushOverlay(overlay.NewSearchList(title, items))
 	}
 }
 
@@ -307,11 +307,13 @@ func (lang *languageController) showRefactorings() {
 	}
 
 	if items == nil {
-		lang.message = pane.ShowStatus{Text: pane.First(lang.snap.Packaged(at.File), "there are no refactorings here")}
+		lang.message = pane.ShowStatus{
+			Text: pane.FirstReason(lang.snap.Packaged(at.File), "there are no refactorings here"),
+		}
 		return
 	}
 
-	lang.pushOverlay(overlay.NewChoiceOf("Refactor here", items))
+	lang.pushOverlay(overlay.NewSearchList("Refactor here", items))
 }
 
 // refactoringLabels contains the label that the list shows for each kind of change.
@@ -435,7 +437,7 @@ func (lang *languageController) nextProblem() {
 }
 
 // renameSelected renames the selected box of the topology.
-func (lang *languageController) renameSelected(r pane.Renames) {
+func (lang *languageController) renameSelected(r pane.RenameObject) {
 	sel := pane.Selected(r)
 	at := lang.declarationOf(sel)
 	text, ok := lang.modelText(at.File)

@@ -56,7 +56,7 @@ func (sc *sessionController) autosave() {
 	restored := sc.drafts.restored
 	sc.drafts.restored = nil
 	sc.queueCmd(func() tea.Msg {
-		err := sc.cfg.Autosave.Keep(ws)
+		err := sc.cfg.Autosave.SaveDraft(ws)
 		for _, d := range restored {
 			if err == nil {
 				err = sc.cfg.Autosave.Forget(d)
@@ -88,10 +88,10 @@ func (sc *sessionController) switchDrafts(next *workspace.Workspace) {
 	sc.queueCmd(func() tea.Msg {
 		var err error
 		if previous != nil {
-			err = store.Keep(previous)
+			err = store.SaveDraft(previous)
 		}
 
-		lost, readErr := store.Lost(next)
+		lost, readErr := store.LostDrafts(next)
 		return callbackMsg(func() {
 			if err = errors.Join(err, readErr); err != nil {
 				sc.message = errorStatus(err)
@@ -117,12 +117,12 @@ func (sc *sessionController) finalSave() error {
 	case sc.cfg.Autosave == nil:
 		return nil
 	case sc.drafts.discarded:
-		return sc.cfg.Autosave.Leave()
+		return sc.cfg.Autosave.DiscardAndClose()
 	case sc.ws == nil:
 		return sc.cfg.Autosave.Close()
 	}
 
-	return errors.Join(sc.cfg.Autosave.Keep(sc.ws), sc.cfg.Autosave.Close())
+	return errors.Join(sc.cfg.Autosave.SaveDraft(sc.ws), sc.cfg.Autosave.Close())
 }
 
 // offerLostDraft offers to restore the unsaved text of the most recent earlier process.
@@ -155,7 +155,7 @@ func (sc *sessionController) previewRestore(d autosave.Draft) {
 			doc, _ := ws.Read(t.File) // a deleted file is restored completely
 			rows := text.Compare(doc.Text, t.Text, 3)
 			added, removed := text.Tally(rows)
-			p.Sights = append(p.Sights, pane.Sight{
+			p.Sights = append(p.Sights, pane.PreviewItem{
 				Title:  i18n.Raw(t.File),
 				Detail: i18n.Textf("lines: +%d -%d", added, removed),
 				Rows:   func() []text.Row { return rows },
@@ -170,7 +170,7 @@ func (sc *sessionController) previewRestore(d autosave.Draft) {
 func (sc *sessionController) restoreLostDraft(d autosave.Draft) {
 	ws := sc.ws
 	sc.queueCmd(func() tea.Msg {
-		change, _, conflicts := d.Back(ws)
+		change, _, conflicts := d.RestoreChange(ws)
 		return callbackMsg(func() {
 			if sc.ws != ws {
 				return

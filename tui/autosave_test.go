@@ -64,7 +64,7 @@ func TestUnsavedTextOutlivesTheProgram(t *testing.T) {
 	if !strings.Contains(p.read(mainGraph), "# typed before the end") || inside(t, state) != 1 {
 		t.Errorf("saved, yet %d files are kept", inside(t, state))
 	}
-	if err := shelf().Leave(); err != nil || inside(t, state) != 0 {
+	if err := shelf().DiscardAndClose(); err != nil || inside(t, state) != 0 {
 		t.Errorf("left: %v, %d files are kept", err, inside(t, state))
 	}
 }

@@ -40,15 +40,15 @@ func (rc *runController) branchFromPast(change ...scenario.Step) {
 	}
 
 	v := rc.past.view
-	name := i18n.Textf("from %s", pane.Clock(v.Now))
+	name := i18n.Textf("from %s", pane.FormatClock(v.Now))
 	for _, s := range change {
 		name = i18n.Join(", ", name, scenario.Describe(s))
 	}
 
-	replay := rc.sim.Again(rc.branches.newWorld, v.Past.Entry)
+	replay := rc.sim.Replayer(rc.branches.newWorld, v.Past.Entry)
 	var world session.World
 
-	title := i18n.Textf("going back to %s", pane.Clock(v.Now))
+	title := i18n.Textf("going back to %s", pane.FormatClock(v.Now))
 	rc.jobs.start(title, func(ctx context.Context, _ func(i18n.Text)) error {
 		world = replay()
 		return ctx.Err()
@@ -129,7 +129,7 @@ func (rc *runController) offerBranchIfInPast(change ...scenario.Step) bool {
 	}
 
 	rc.dispatch(pane.Confirm{
-		Title: i18n.Textf("Go on from %s with a change?", pane.Clock(rc.past.view.Now)),
+		Title: i18n.Textf("Go on from %s with a change?", pane.FormatClock(rc.past.view.Now)),
 		Yes:   true,
 		Lines: append(lines, "", rc.prefs.translateWithUserKeys(note)),
 		Then: func() []pane.Intent {
@@ -156,7 +156,7 @@ func (rc *runController) chooseBranch() {
 		paused := rc.branches.paused[i]
 		v := paused.sim.View()
 		started := countInstances(v).started
-		title := i18n.Textf("%s: %s, %d of %d started", paused.name, pane.Clock(v.Now), started, len(v.Statuses))
+		title := i18n.Textf("%s: %s, %d of %d started", paused.name, pane.FormatClock(v.Now), started, len(v.Statuses))
 		options = append(options, newAction(fmt.Sprintf("fork.%d", i), "", title, "", func() { rc.switchBranch(i) }))
 	}
 

@@ -30,15 +30,15 @@ func (ed *editController) handleIntent(intent pane.Intent) bool {
 	switch i := intent.(type) {
 	case pane.ApplyFix:
 		ed.applyChange(i18n.Raw(i.Fix.Title.In(ed.cfg.Language)), i.Fix.Change())
-	case pane.Turned:
+	case pane.UndoToggled:
 		ed.propagateUndo(i)
-	case pane.Copies:
+	case pane.CopyInstance:
 		ed.copyInstance(i)
-	case pane.Deletes:
+	case pane.DeleteInstance:
 		ed.deleteInstance(i)
-	case pane.Adds:
+	case pane.AddInstance:
 		ed.addInstance(i)
-	case pane.Enlists:
+	case pane.AddListEntry:
 		ed.addToList(i)
 	case files.Create:
 		ed.createFile(i.Name)
@@ -393,7 +393,7 @@ func (ed *editController) undoLast() {
 }
 
 // propagateUndo applies an undo or redo in the editor to the other files of the step.
-func (ed *editController) propagateUndo(t pane.Turned) {
+func (ed *editController) propagateUndo(t pane.UndoToggled) {
 	for _, step := range ed.steps {
 		if step.id == t.Act && step.undone == t.On {
 			ed.undoOrRedo(step, t.On)

@@ -29,7 +29,7 @@ func TestStudentChangesTheName(t *testing.T) {
 	link := &classmate{member: class.Membership{Code: code, Name: "user7"}}
 	p := drive(t, 80, 24, tui.Config{
 		Getenv: getenv(), Group: &workspace.Group{},
-		Course: &tui.Course{Course: course.Own(), Choose: true, Class: link, JustJoined: true, Last: 20},
+		Course: &tui.Course{Course: course.Builtin(), Choose: true, Class: link, JustJoined: true, Last: 20},
 	}, new(*tui.Model))
 
 	p.See("Change my name")

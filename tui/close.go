@@ -154,7 +154,7 @@ func (rc *runController) removeLab(then func()) {
 // endLab runs the last task of a lab as a job. It then removes the run, shows doneMessage and calls then.
 func (rc *runController) endLab(what i18n.Text, lastTask live.Work, doneMessage i18n.Text, then func()) {
 	rc.jobs.start(what, lastTask, func(err error) {
-		unclean, removed := errors.AsType[live.Unclean](err)
+		unclean, removed := errors.AsType[live.UncleanError](err)
 		if err != nil && !removed {
 			rc.showFailure(what, err)
 			return

@@ -314,7 +314,7 @@ func TestManagerRestartsAfterConfirmation(t *testing.T) {
 
 func TestDestroyNamesRecipesThatFailed(t *testing.T) {
 	p := push(t, 80, 24)
-	p.lab.Refuses = live.Unclean{"/vm/db: undeploy: exit code 4"}
+	p.lab.Refuses = live.UncleanError{"/vm/db: undeploy: exit code 4"}
 	p.Keys("x")
 	p.Type("staging\n")
 	p.See("Removed, but not every recipe succeeded", "/vm/db: undeploy: exit code 4")

@@ -137,13 +137,14 @@ func (rc *runController) applyRemedy(fix whatif.Fix) {
 		case inPast:
 			steps = append(steps, change.Steps...)
 		case change.Added != nil:
-			rc.edits.addInstance(pane.Adds{
+			rc.edits.addInstance(pane.AddInstance{
 				Parent:    change.Added.Parent,
 				Component: change.Added.Component,
 				Name:      change.Added.Name,
 			})
 		case change.Loosened != nil:
-			edits, err := refactor.Loosen(rc.snap.Result, change.Loosened.Component, change.Loosened.Prefix)
+			edits, err := refactor.MakeImportsOptional(rc.snap.Result,
+				change.Loosened.Component, change.Loosened.Prefix)
 			title := i18n.Textf("%s can do without %s now", change.Loosened.Component, change.Loosened.Prefix)
 			rc.edits.applyModelEdits(title, pane.Selected{}, edits, err)
 		default:

@@ -24,7 +24,7 @@ func designShop(t *testing.T) *driver {
 	t.Helper()
 
 	p := &driver{t: t, dir: filepath.Join(t.TempDir(), "shop")}
-	p.Driver = drive(t, 80, 24, tui.Config{Seed: 1, Getenv: getenv(), Create: scaffold.WithParents}, &p.m)
+	p.Driver = drive(t, 80, 24, tui.Config{Seed: 1, Getenv: getenv(), Create: scaffold.CreateEmptyWithParents}, &p.m)
 	p.Type("n" + p.dir + "\n")
 	p.See("There is no service yet.", "Press a")
 	p.Type("a\npython3 app.py\n\n")

@@ -274,7 +274,7 @@ func (m *Model) runSummary(v *live.View, paceWidth int) string {
 	}
 
 	if m.runs.kind() == live.Simulation {
-		run += " " + pane.Clock(v.Now)
+		run += " " + pane.FormatClock(v.Now)
 	}
 
 	if v.Silent {
@@ -348,7 +348,7 @@ func (m *Model) drawSlot(s slot) {
 	}
 
 	var note i18n.Text
-	if st, ok := m.panes[s.shown].(pane.Noted); ok {
+	if st, ok := m.panes[s.shown].(pane.NoteProvider); ok {
 		note = st.Note()
 	}
 
@@ -465,7 +465,7 @@ func (m *Model) drawAboveStatus(lines []string, style cell.Style) string {
 // idleStatus returns the text of the status bar when there is no message.
 func (m *Model) idleStatus() i18n.Text {
 	var parts []i18n.Text
-	if s, ok := m.panes[m.layout.focus].(pane.Stated); ok && s.State() != "" {
+	if s, ok := m.panes[m.layout.focus].(pane.StateProvider); ok && s.State() != "" {
 		parts = append(parts, s.State())
 	} else if m.selection.Instance != "" {
 		parts = append(parts, i18n.Raw(m.selection.Instance))
@@ -610,11 +610,11 @@ func countInstances(v *live.View) (n instanceCounts) {
 		switch {
 		case s.Unknown:
 			n.unknown++
-		case explain.Failing(s), pane.JobRetries(s):
+		case explain.IsFailing(s), pane.JobRetries(s):
 			n.failed++
-		case pane.Works(s):
+		case pane.IsWorking(s):
 			n.started++
-			if explain.Needs(s) != message.UpToDate {
+			if explain.NeededUpgrade(s) != message.UpToDate {
 				n.outdated++
 			}
 		case s.State.Waits():

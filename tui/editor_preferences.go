@@ -6,8 +6,8 @@ import (
 )
 
 // editorPreferences returns the editor's settings.
-func (pf *preferences) editorPreferences() pane.Manner {
-	return pane.Manner{Wrap: pf.cfg.Preferences["wrap"] == "on", Vim: pf.cfg.Preferences["keys"] == "vim"}
+func (pf *preferences) editorPreferences() pane.EditorSettings {
+	return pane.EditorSettings{Wrap: pf.cfg.Preferences["wrap"] == "on", Vim: pf.cfg.Preferences["keys"] == "vim"}
 }
 
 // editorPreferenceActions returns the actions that change the editor's settings.

@@ -117,7 +117,7 @@ func TestPromoteFollowsTheEnvironment(t *testing.T) {
 		barrier.Updating:     "In progress",
 		barrier.UpdateFailed: "Failed: ",
 	} {
-		p.lab.Alter = func(v *live.View) { v.Barrier = barrier.Because(cause, "/front/haproxy") }
+		p.lab.Alter = func(v *live.View) { v.Barrier = barrier.ResultFor(cause, "/front/haproxy") }
 		p.hear()
 		p.See("●13/13", heading)
 	}
@@ -151,7 +151,7 @@ func TestAnswerAfterTheEnd(t *testing.T) {
 		lab := p.lab
 		done := len(p.lab.Done)
 		p.Keys(tt.keys...)
-		p.Send(tui.News{Lab: lab, Over: true})
+		p.Send(tui.LabUpdate{Lab: lab, Over: true})
 		p.Type(tt.answer)
 		if lab.Left != "" || len(lab.Done) > done || p.lab != lab {
 			t.Errorf("%v: the lab was %q, and got %q", tt.keys, lab.Left, lab.Done[done:])
@@ -163,7 +163,7 @@ func TestAnswerAfterTheEnd(t *testing.T) {
 func TestLabDoesNotReplaceAnEnvironment(t *testing.T) {
 	p := push(t, 80, 24)
 	p.deployed = runningLab(nil)
-	p.Send(tui.News{Lab: p.lab, Over: true})
+	p.Send(tui.LabUpdate{Lab: p.lab, Over: true})
 	p.See("the connection to staging has ended", "the lab is deployed")
 	p.Miss("●10/10")
 }
@@ -245,7 +245,7 @@ func TestServerIsPreparedAfterAQuestion(t *testing.T) {
 		return live.Preflight{Destinations: []live.Destination{server}}, nil
 	}
 
-	p.opens = &live.Unprepared{
+	p.opens = &live.UnpreparedError{
 		Plan: append(tui.PlanLines("+ create the server"), planline.Notef("24 USD").About(planline.Cost)),
 		Open: func(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
 			p.opens = nil

@@ -83,7 +83,7 @@ func TestEveryScreen(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 
-			c := &crawler{t: t, lang: lang, seen: map[string]bool{}, course: course.Own()}
+			c := &crawler{t: t, lang: lang, seen: map[string]bool{}, course: course.Builtin()}
 			for _, name := range slices.Sorted(maps.Keys(all)) {
 				c.situation(step{name, all[name]})
 			}
@@ -188,7 +188,7 @@ func (c *crawler) config(dir string) Config {
 	cfg := Config{
 		Workspace: ws, Group: group, Language: c.lang, Version: "v1.0.0",
 		Getenv: func(name string) string { return map[string]string{"TERM": "xterm", "LANG": "C.UTF-8"}[name] },
-		Course: &Course{Course: c.course, Open: exercises.Open, Reset: exercises.Reset, Back: exercises.Back},
+		Course: &Course{Course: c.course, Open: exercises.Open, Reset: exercises.Reset, Back: exercises.UndoReset},
 		Tour:   &Tour{Open: folder, Take: func() error { return nil }},
 		Health: func(context.Context) []api.Requirement { return []api.Requirement{engine} },
 		Preflight: func(context.Context, string) (live.Preflight, error) {
@@ -318,14 +318,14 @@ func (c *crawler) options(w *walk, r route) {
 		return
 	}
 
-	title := overlay.Hear(top, w.d.m.theme).Lines[0]
+	title := overlay.PlainTextOf(top, w.d.m.theme).Lines[0]
 	if c.first("scroll", title, r[len(r)-1].name) {
 		c.scroll(w.d, r)
 	}
 
 	shown := func(d *desk) bool {
 		return d.m.topOverlay() != nil &&
-			overlay.Hear(d.m.topOverlay(), d.m.theme).Lines[0] == title
+			overlay.PlainTextOf(d.m.topOverlay(), d.m.theme).Lines[0] == title
 	}
 	answers := answersFor(top, w.d)
 	for _, o := range top.Actions() {
@@ -396,16 +396,16 @@ func proposesFile(d *desk) bool {
 		return false
 	}
 
-	file := overlay.Hear(prompt, d.m.theme).Text
+	file := overlay.PlainTextOf(prompt, d.m.theme).Text
 	return filepath.Ext(file) != "" && filepath.Base(file) == file &&
 		// the title of a rename in the application
-		!strings.Contains(overlay.Hear(prompt, d.m.theme).Lines[0].String(), file)
+		!strings.Contains(overlay.PlainTextOf(prompt, d.m.theme).Lines[0].String(), file)
 }
 
 // answer presses a key of an overlay. A proposed file goes to a temporary folder, not to the current one.
 func (c *crawler) answer(d *desk, key string) {
 	if proposesFile(d) {
-		d.Paste(filepath.Join(c.t.TempDir(), overlay.Hear(d.m.topOverlay(), d.m.theme).Text))
+		d.Paste(filepath.Join(c.t.TempDir(), overlay.PlainTextOf(d.m.topOverlay(), d.m.theme).Text))
 	}
 	d.Keys(key)
 }

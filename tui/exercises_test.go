@@ -24,7 +24,7 @@ import (
 func TestExercisesByTheKeysOfTheirTexts(t *testing.T) {
 	t.Parallel()
 
-	own := course.Own()
+	own := course.Builtin()
 	for i, e := range own.Exercises {
 		for _, lang := range languagesOf(i, e.Name) {
 			t.Run(e.Name+"/"+map[diag.Language]string{diag.English: "en", diag.French: "fr"}[lang], func(t *testing.T) {
@@ -100,8 +100,14 @@ func newStudent(t *testing.T, own *course.Course, number int, lang diag.Language
 		Getenv: getenv(), Seed: 1, Language: lang, Group: group, WaitForUpdate: func(live.Lab) tea.Cmd { return nil },
 		Labs: []tui.Lab{{Name: "l", Key: "l", Containers: true, Open: open}, {Name: "p", Key: "p", Open: open}},
 		Course: &tui.Course{
-			Course: own, Open: desk.Open, Reset: desk.Reset, Back: desk.Back, WasReset: desk.WasReset, Begin: number,
-			Engine: p, Progress: func(now course.Progress) { p.progress = now },
+			Course:   own,
+			Open:     desk.Open,
+			Reset:    desk.Reset,
+			Back:     desk.UndoReset,
+			WasReset: desk.WasReset,
+			Begin:    number,
+			Engine:   p,
+			Progress: func(now course.Progress) { p.progress = now },
 		},
 	}, &p.m)
 
@@ -137,7 +143,7 @@ func (p *student) follow(all []coursetest.Instruction, scan func(string)) {
 func TestExerciseNeedsContainersAndTheirPage(t *testing.T) {
 	t.Parallel()
 
-	own := course.Own()
+	own := course.Builtin()
 	for _, key := range []string{"s", "p"} {
 		p := newStudent(t, own, 18, diag.English, "")
 		p.Keys("f5", key)
@@ -164,7 +170,7 @@ func TestExerciseNeedsContainersAndTheirPage(t *testing.T) {
 func TestExerciseTakesItsContainersAlong(t *testing.T) {
 	t.Parallel()
 
-	own := course.Own()
+	own := course.Builtin()
 	for _, tt := range []struct {
 		keys    []string
 		removes bool
@@ -187,7 +193,7 @@ func TestExerciseTakesItsContainersAlong(t *testing.T) {
 func TestKeptContainersNeedAQuestion(t *testing.T) {
 	t.Parallel()
 
-	own := course.Own()
+	own := course.Builtin()
 	p := newStudent(t, own, 15, diag.English, "")
 	p.kept = own.Exercises[20:21]
 
@@ -221,7 +227,7 @@ func TestKeptContainersNeedAQuestion(t *testing.T) {
 func TestExerciseIsSkippedWithoutAnEngine(t *testing.T) {
 	t.Parallel()
 
-	p := newStudent(t, course.Own(), 18, diag.English, "It is stopped.")
+	p := newStudent(t, course.Builtin(), 18, diag.English, "It is stopped.")
 	p.See("This exercise needs Docker", "It is stopped.")
 	p.Keys("n")
 	p.See("Exercise 19/")
@@ -232,7 +238,7 @@ func TestExerciseIsSkippedWithoutAnEngine(t *testing.T) {
 // The picture and the instances come into sight while another pane keeps the keys.
 func TestExerciseShowsThePaneOfItsStep(t *testing.T) {
 	t.Parallel()
-	own := course.Own()
+	own := course.Builtin()
 	p := newStudent(t, own, 7, diag.English, "")
 	p.Keys("f5", "s")
 	p.WaitRest()

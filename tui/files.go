@@ -46,7 +46,7 @@ func (ed *editController) changeOnDisk(change func(*workspace.Workspace) error, 
 // rejectUnusableName reports whether a new file name contains a character with which other files could not refer to it.
 // If so, it tells the user.
 func (ed *editController) rejectUnusableName(name string) bool {
-	badChar := refactor.Unwritable(name)
+	badChar := refactor.UnwritableChar(name)
 	if badChar != "" {
 		text := i18n.Textf("choose a name without %s there: other files could not refer to it", strconv.Quote(badChar))
 		ed.message = pane.ShowStatus{Text: text, Problem: true}
@@ -65,7 +65,7 @@ func (ed *editController) createFile(name string) {
 
 	done := i18n.Textf("created %s", name)
 	var target source.File
-	if file, ok := refactor.TargetOf(name); ok && ed.snap.Free(file) == nil {
+	if file, ok := refactor.TargetOf(name); ok && ed.snap.CheckNewName(file) == nil {
 		target = refactor.NewFile(ed.snap.Result, file)
 		done = i18n.Textf("created %s, and its target %s", name, strings.TrimSuffix(path.Base(file), path.Ext(file)))
 	}
@@ -101,7 +101,7 @@ func (ed *editController) renameFile(m source.Move) {
 	title := i18n.Textf("renamed %s to %s", m.From, m.To)
 
 	c, named := refactor.RenameFile(ed.querySnapshot(), m)
-	if !named || ed.snap.Free(m.To) != nil || ed.ws.Settled() != nil {
+	if !named || ed.snap.CheckNewName(m.To) != nil || ed.ws.CheckNoUnsavedMoves() != nil {
 		ed.moveFile(m, func() {
 			ed.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", title)}
 			ed.pushUndoStep(&undoStep{title: title, moves: []source.Move{m}, writtenImmediately: true})
@@ -197,12 +197,12 @@ func (ed *editController) undoOrRedoRename(step *undoStep, redo bool) {
 		ed.steps = slices.DeleteFunc(ed.steps, func(other *undoStep) bool { return other == step })
 	}
 
-	switch err := ed.ws.Settled(); {
+	switch err := ed.ws.CheckNoUnsavedMoves(); {
 	case err != nil:
 		ed.message = errorStatus(err)
 	case len(ed.snap.Below(m.From)) == 0:
 		drop(i18n.Textf("not undone: %s does not exist any more", m.From))
-	case ed.snap.Free(m.To) != nil:
+	case ed.snap.CheckNewName(m.To) != nil:
 		drop(i18n.Textf("not undone: %s exists again, so %s keeps its name", m.To, m.From))
 	case len(step.files) == 0:
 		ed.moveFile(m, func() {
@@ -246,7 +246,7 @@ func (ed *editController) persistRename(step *undoStep, file string, doneMessage
 	}
 
 	ed.queueCmd(func() tea.Msg {
-		err := ws.Settle(file, adapt)
+		err := ws.SaveAction(file, adapt)
 		return callbackMsg(func() {
 			if ed.ws != ws {
 				return

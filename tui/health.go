@@ -44,7 +44,7 @@ func (jr *jobRunner) requirementLines(needs []api.Requirement) []overlay.Line {
 
 		lines = append(lines, overlay.Line{
 			Key:  i18n.Textf("%s %s", sign, n.Name),
-			Text: pane.First(n.Problem, n.Found),
+			Text: pane.FirstReason(n.Problem, n.Found),
 		})
 
 		if n.Fix != "" {

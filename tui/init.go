@@ -43,7 +43,7 @@ type InitPlan struct {
 // initActions returns the action that creates or updates the model of a project.
 func (ap *appController) initActions() []pane.Action {
 	const title = "Init: create or update the model of a project"
-	off := pane.First(ap.whyCannotInit(), ap.whyUnsaved(), ap.runs.jobs.whyBusy())
+	off := pane.FirstReason(ap.whyCannotInit(), ap.whyUnsaved(), ap.runs.jobs.whyBusy())
 	return []pane.Action{newAction("app.init", "", title, off, ap.askInit)}
 }
 

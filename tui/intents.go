@@ -101,5 +101,5 @@ func (m *Model) showPicker(p pane.Pick) {
 	for i, o := range p.Options {
 		items[i] = overlay.Item{Title: o.Title, Detail: o.Detail, Key: o.Key, Off: o.Off, Do: o.Do}
 	}
-	m.pushOverlay(overlay.NewChoiceOf(p.Title, items))
+	m.pushOverlay(overlay.NewSearchList(p.Title, items))
 }

@@ -68,9 +68,9 @@ func (rc *runController) deploymentRef() string {
 	return rc.ws.Dir()
 }
 
-// News reports that a lab has a new view, or that it has ended. Listen sends it, and the model then calls Listen
+// LabUpdate reports that a lab has a new view, or that it has ended. Listen sends it, and the model then calls Listen
 // again.
-type News struct {
+type LabUpdate struct {
 	Lab  live.Lab
 	Over bool
 }
@@ -82,7 +82,7 @@ func Listen(lab live.Lab) tea.Cmd {
 		if open {
 			<-time.After(frameInterval)
 		}
-		return News{Lab: lab, Over: !open}
+		return LabUpdate{Lab: lab, Over: !open}
 	}
 }
 
@@ -133,7 +133,7 @@ func (rc *runController) openLabWith(
 		lab, err = open(ctx, progress)
 		return err
 	}, func(err error) {
-		switch server, asks := errors.AsType[*live.Unprepared](err); {
+		switch server, asks := errors.AsType[*live.UnpreparedError](err); {
 		case asks && rc.ws == ws:
 			question := pane.Confirm{Title: i18n.Textf("Prepare the server of %s?", l.displayName())}
 			question.Lines = planline.Texts(live.Plan{Steps: server.Plan}.Lines(nil))
@@ -168,7 +168,7 @@ func (rc *runController) adoptLab(lab live.Lab, l Lab) {
 }
 
 // handleLabUpdate handles a new view of the open lab, or the end of its connection.
-func (rc *runController) handleLabUpdate(n News) {
+func (rc *runController) handleLabUpdate(n LabUpdate) {
 	if n.Lab != rc.lab {
 		return
 	}

@@ -140,7 +140,7 @@ func (p *labour) open(_ context.Context, _ string, progress func(i18n.Text)) (li
 }
 
 // hear reports a new view of the lab.
-func (p *labour) hear() { p.Send(tui.News{Lab: p.lab}) }
+func (p *labour) hear() { p.Send(tui.LabUpdate{Lab: p.lab}) }
 
 // A user opens, uses and ends a lab with the keyboard alone.
 func TestLabStory(t *testing.T) {
@@ -399,7 +399,7 @@ func TestLabThatCannot(t *testing.T) {
 	p.Keys("esc", "shift+f5", "y")
 	p.See("Not done: undeploying the lab", "no more machines", "LAB")
 	p.Keys("esc")
-	p.Send(tui.News{Lab: p.lab, Over: true}) // another process undeployed it
+	p.Send(tui.LabUpdate{Lab: p.lab, Over: true}) // another process undeployed it
 	p.See("the lab is over", "[1 Design]")
 }
 

@@ -89,7 +89,7 @@ func (lc *lessonController) updateExercise() {
 	}
 
 	lc.dispatchAll(p.Update(lc.observe(e)))
-	lc.layout.cues = e.Shows(p.StepsDone())
+	lc.layout.cues = e.PanesAfter(p.StepsDone())
 	progress := p.Progress()
 	progress.Skipped = lc.cfg.Course.Notes[e.Name].Skipped && lc.cfg.Course.NoEngine != "" && !progress.Solved
 	lc.reportProgress(progress)
@@ -228,7 +228,7 @@ func (lc *lessonController) lessonActions() []pane.Action {
 			lc.openExercise(index, c.Back, "your work is back")
 		}),
 		newAction("exercise.solution", "s", "Solution", solutionOff, func() {
-			lc.dispatch(pane.Read{Title: "A solution", Text: i18n.Raw(e.Shown(lc.cfg.Language))})
+			lc.dispatch(pane.Read{Title: "A solution", Text: i18n.Raw(e.SolutionText(lc.cfg.Language))})
 		}),
 		all,
 	}
@@ -266,7 +266,7 @@ func (lc *lessonController) showExerciseList() {
 		}})
 	}
 
-	list := overlay.NewChoiceOf("Exercises", append(items, lc.classItems()...))
+	list := overlay.NewSearchList("Exercises", append(items, lc.classItems()...))
 	lc.pushOverlay(list)
 	list.Select(lc.cfg.Course.Last)
 }

@@ -17,10 +17,10 @@ func study(t *testing.T, w, h int, solved map[string]bool) *driver {
 	p.Driver = drive(t, w, h, tui.Config{
 		Getenv: getenv(), Seed: 1,
 		Course: &tui.Course{
-			Course: course.Own(),
+			Course: course.Builtin(),
 			Open:   desk.Open,
 			Reset:  desk.Reset,
-			Back:   desk.Back,
+			Back:   desk.UndoReset,
 			Solved: solved,
 			Choose: true,
 		},

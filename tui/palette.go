@@ -45,7 +45,7 @@ func (m *Model) createFileItems(query string) []overlay.Item {
 	it := overlay.Item{Title: i18n.Textf("Create the file %s", name), Do: func() []pane.Intent {
 		return []pane.Intent{files.Create{Name: name}}
 	}}
-	if err := m.snap.Free(name); err != nil {
+	if err := m.snap.CheckNewName(name); err != nil {
 		it.Off = i18n.FromError(err)
 	}
 

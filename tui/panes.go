@@ -35,7 +35,7 @@ func (m *Model) renewPanes() {
 	m.diagram = topology.New()
 	m.tree = instances.New()
 	m.diagram.SetClock(m.cfg.Now)
-	m.diagram.Still(m.prefs.isMotionReduced())
+	m.diagram.SetNoAnimations(m.prefs.isMotionReduced())
 
 	commandsPane, exists := m.panes["commands"] // this pane keeps its list when another application is opened
 	if !exists {

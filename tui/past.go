@@ -32,11 +32,11 @@ func (t *pastView) showsPast() bool {
 // run to the recording.
 func (rc *runController) currentView() *live.View {
 	if rc.run != nil {
-		rc.past.recording.Take(rc.run.View())
+		rc.past.recording.Append(rc.run.View())
 	}
 
 	if rc.past.view != nil {
-		rc.past.view = rc.past.recording.Longer(rc.past.view)
+		rc.past.view = rc.past.recording.ExtendPastView(rc.past.view)
 		return rc.past.view
 	}
 
@@ -109,7 +109,7 @@ func (rc *runController) pastTitle(v *live.View) i18n.Text {
 		counts += fmt.Sprintf(" %s%d", g.Problem, n.failed)
 	}
 
-	times := i18n.Textf(moment, pane.Clock(v.Now), pane.Clock(v.Past.Of))
+	times := i18n.Textf(moment, pane.FormatClock(v.Now), pane.FormatClock(v.Past.Of))
 	return i18n.Textf(" %s ", i18n.Join("  ", times, i18n.Raw(counts), key))
 }
 
@@ -119,7 +119,7 @@ func (rc *runController) pastNote(id string) i18n.Text {
 	if rc.past.view == nil || !showsState {
 		return ""
 	}
-	return i18n.Textf("at %s", pane.Clock(rc.past.view.Now))
+	return i18n.Textf("at %s", pane.FormatClock(rc.past.view.Now))
 }
 
 // timeActions returns the actions for the past of a run.
@@ -130,9 +130,9 @@ func (rc *runController) timeActions() []pane.Action {
 		pastOnlyOff = "this is the present"
 	}
 
-	branchOff := pane.First(off, rc.kind().Lacks(live.Branch))
+	branchOff := pane.FirstReason(off, rc.kind().Lacks(live.Branch))
 	if !rc.past.traceOnly {
-		branchOff = pane.First(pastOnlyOff, branchOff)
+		branchOff = pane.FirstReason(pastOnlyOff, branchOff)
 	}
 
 	entry := rc.past.recording.Len() - 1
@@ -157,7 +157,7 @@ func (rc *runController) timeActions() []pane.Action {
 			branchOff, func() { rc.branchFromPast() }),
 		newAction("run.what-if", "", "What if? Simulate a change", rc.whyCannotExperiment(), rc.chooseExperiment),
 		newAction("time.runs", "", "Another run of this simulation",
-			pane.First(off, rc.whyNoOtherBranch()), rc.chooseBranch),
+			pane.FirstReason(off, rc.whyNoOtherBranch()), rc.chooseBranch),
 		newAction("time.save", "", "Save the trace of this run in a file", off, rc.askWhereToSave),
 		newAction("time.open", "", "Open the trace of a run", rc.whyCannotOpenTrace(), rc.askWhatToOpen),
 	}
@@ -232,9 +232,9 @@ func (rc *runController) comparisonPage(a, b *live.View, endsNow bool) (i18n.Tex
 		a, b = b, a
 	}
 
-	title := i18n.Textf("From %s to %s", pane.Clock(a.Now), pane.Clock(b.Now))
+	title := i18n.Textf("From %s to %s", pane.FormatClock(a.Now), pane.FormatClock(b.Now))
 	if endsNow {
-		title = i18n.Textf("From %s to now", pane.Clock(a.Now))
+		title = i18n.Textf("From %s to now", pane.FormatClock(a.Now))
 	}
 
 	differences := history.Compare(a, b)

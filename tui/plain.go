@@ -55,7 +55,7 @@ type externalProgram struct {
 // NewPlain returns a terminal without a screen. It uses the functions of the configuration like a terminal with a
 // screen does.
 func NewPlain(cfg Config) *Plain {
-	p := &Plain{theme: theme.Quiet().Speaking(cfg.Language)}
+	p := &Plain{theme: theme.Quiet().WithLanguage(cfg.Language)}
 	cfg.Exec = func(cmd *exec.Cmd, then func(error) tea.Msg) tea.Cmd {
 		p.program = &externalProgram{cmd, then}
 		return nil
@@ -132,8 +132,8 @@ func (p *Plain) Update(msg tea.Msg) tea.Cmd {
 	return tea.Batch(cmd, p.takeCmds()) // answering a question may have queued more commands
 }
 
-// Type handles an input line.
-func (p *Plain) Type(line string) tea.Cmd {
+// HandleLine handles an input line.
+func (p *Plain) HandleLine(line string) tea.Cmd {
 	// The arguments only answer a question that opens immediately, not a later one.
 	defer func() { p.pendingAnswer = "" }()
 
@@ -159,8 +159,8 @@ func (p *Plain) Busy() bool {
 	return p.model.jobs.current != nil || (p.model.runs.run != nil && p.model.runs.run.Busy())
 }
 
-// Take returns the lines to print, and clears them.
-func (p *Plain) Take() []string {
+// TakeOutput returns the lines to print, and clears them.
+func (p *Plain) TakeOutput() []string {
 	out := p.out
 	p.out = nil
 	return out
@@ -256,7 +256,7 @@ func (p *Plain) printNewQuestion() {
 		return
 	}
 
-	heard := overlay.Hear(top, p.theme)
+	heard := overlay.PlainTextOf(top, p.theme)
 	rest := p.pendingAnswer
 	isAnswered := rest != "" && (heard.Field || overlay.Chosen(p.theme, heard.Options, rest) >= 0)
 	if isAnswered {
@@ -275,7 +275,7 @@ func (p *Plain) printNewQuestion() {
 }
 
 // printQuestion prints a question and its possible answers.
-func (p *Plain) printQuestion(h overlay.Heard) {
+func (p *Plain) printQuestion(h overlay.PlainText) {
 	for _, line := range h.Lines {
 		p.printf(line)
 	}
@@ -302,7 +302,7 @@ func (p *Plain) answerQuestion(top overlay.Overlay, line string) {
 	switch {
 	case done:
 		p.model.closeOverlay(top)
-	case overlay.Hear(top, p.theme).Field:
+	case overlay.PlainTextOf(top, p.theme).Field:
 		p.printedQuestion = nil // print the remaining options again
 	case intents == nil:
 		p.printf("%s is none of the answers; an empty line leaves the question.", line)
@@ -352,7 +352,7 @@ func (p *Plain) printIfAtRest(v *live.View) {
 	if atRest && !p.idlePrinted {
 		n := countInstances(v)
 		p.printf("At rest after %s: %d of %d started, %d waiting, %d failed.",
-			pane.Clock(v.Now), n.started, len(v.Statuses), n.waiting, n.failed)
+			pane.FormatClock(v.Now), n.started, len(v.Statuses), n.waiting, n.failed)
 	}
 
 	p.idlePrinted = atRest
@@ -371,7 +371,7 @@ func (p *Plain) printEntry(e trace.Entry) {
 		what = pane.StyleByName(p.theme, e.To).Word
 	}
 
-	line := strings.Join(strings.Fields(pane.Clock(e.At)+" "+e.Path+" "+what), " ")
+	line := strings.Join(strings.Fields(pane.FormatClock(e.At)+" "+e.Path+" "+what), " ")
 	if text := p.theme.Translate(e.Words); text != "" && text != what {
 		line += ", " + text
 	}

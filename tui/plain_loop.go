@@ -45,10 +45,10 @@ type plainLoop struct {
 	err     error
 }
 
-// Speak runs a terminal without a screen until the user quits, the input ends, or ctx is cancelled. If interactive is
-// set, each line is handled immediately, and events are printed in between. Otherwise the next line is read when the
+// RunPlain runs a terminal without a screen until the user quits, the input ends, or ctx is cancelled. If interactive
+// is set, each line is handled immediately, and events are printed in between. Otherwise the next line is read when the
 // previous one is finished, and simulations run at full speed.
-func Speak(ctx context.Context, cfg Config, in io.Reader, out io.Writer, interactive bool) error {
+func RunPlain(ctx context.Context, cfg Config, in io.Reader, out io.Writer, interactive bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
@@ -73,7 +73,7 @@ func Speak(ctx context.Context, cfg Config, in io.Reader, out io.Writer, interac
 	cfg.After = func(d time.Duration, make func(time.Time) tea.Msg) tea.Cmd { return markAsWaiting(tea.Tick(d, make)) }
 	s := &plainLoop{plain: NewPlain(cfg), ctx: ctx, in: in, out: out, results: make(chan cmdResult)}
 	s.plain.fullSpeed = !interactive
-	defer s.plain.model.Abandon()
+	defer s.plain.model.Shutdown()
 
 	s.execute(s.plain.Begin())
 	s.run(interactive)
@@ -113,7 +113,7 @@ func (s *plainLoop) run(interactive bool) {
 				lines = nil
 				continue
 			}
-			s.execute(s.plain.Type(line))
+			s.execute(s.plain.HandleLine(line))
 		case r := <-s.results:
 			s.handleResult(r)
 		case <-s.ctx.Done():
@@ -192,7 +192,7 @@ func (s *plainLoop) handleResult(r cmdResult) {
 
 // flushOutput writes the lines that the terminal has collected.
 func (s *plainLoop) flushOutput() {
-	for _, line := range s.plain.Take() {
+	for _, line := range s.plain.TakeOutput() {
 		if _, err := fmt.Fprintln(s.out, line); err != nil {
 			s.err = i18n.Errorf("print an answer: %w", err)
 			return

@@ -67,7 +67,7 @@ func speak(t *testing.T, sample, lang string, lines ...string) (said, dir string
 		Now: func() time.Time { return clock }, Watch: func(*workspace.Workspace) tea.Cmd { return nil },
 	}
 
-	if err := tui.Speak(t.Context(), cfg, talk, talk, false); err != nil {
+	if err := tui.RunPlain(t.Context(), cfg, talk, talk, false); err != nil {
 		t.Fatal(err)
 	}
 

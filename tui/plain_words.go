@@ -187,7 +187,8 @@ func (p *Plain) runCommand(line string) {
 		known = append(known, p.commandName(w))
 
 		switch {
-		case !strings.EqualFold(word, w.english) && overlay.Bare(word) != overlay.Bare(w.french):
+		case !strings.EqualFold(word, w.english) &&
+			overlay.NormalizeForSearch(word) != overlay.NormalizeForSearch(w.french):
 			// The line names another command.
 		case w.run != nil:
 			w.run(p, rest)
@@ -344,7 +345,7 @@ func (p *Plain) printHelp() {
 func (p *Plain) printActions(filter string) {
 	for _, a := range p.allActions() {
 		title := p.theme.Translate(a.Title)
-		if !strings.Contains(overlay.Bare(a.ID+" "+title), overlay.Bare(filter)) {
+		if !strings.Contains(overlay.NormalizeForSearch(a.ID+" "+title), overlay.NormalizeForSearch(filter)) {
 			continue
 		}
 

@@ -60,7 +60,7 @@ func (pf *preferences) applySettings() {
 	pf.updateTheme()
 
 	if pf.panes != nil {
-		pf.diagram.Still(pf.isMotionReduced())
+		pf.diagram.SetNoAnimations(pf.isMotionReduced())
 		pf.editor.Update(pf.editorPreferences())
 	}
 }
@@ -282,7 +282,7 @@ func (pf *preferences) showSettings() {
 		}
 	}
 
-	pf.pushOverlay(overlay.NewChoiceOf("Settings", items))
+	pf.pushOverlay(overlay.NewSearchList("Settings", items))
 }
 
 // settingChoices returns a dialog for the value of a setting.
@@ -349,7 +349,7 @@ func (pf *preferences) toggleMotion() {
 	}
 
 	pf.savePreference("motion", next)
-	pf.diagram.Still(pf.isMotionReduced())
+	pf.diagram.SetNoAnimations(pf.isMotionReduced())
 }
 
 func (pf *preferences) mouseTitle() i18n.Text {
@@ -373,7 +373,7 @@ func (pf *preferences) updateTheme() {
 		pf.theme = theme.ASCII()
 	}
 
-	pf.theme = pf.theme.In(pf.colors).Speaking(pf.cfg.Language)
+	pf.theme = pf.theme.In(pf.colors).WithLanguage(pf.cfg.Language)
 	pf.needsRedraw = true
 }
 

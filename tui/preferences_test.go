@@ -136,7 +136,7 @@ func TestSessionComesBack(t *testing.T) {
 	d.Keys("enter", "ctrl+home", "down", "shift+down", "shift+right", "ctrl+k", "right")
 	d.See("Ln 3 Col 2")
 	left := d.Screen()
-	h.m.Abandon()
+	h.m.Shutdown()
 	d = h.sit(t, dir, sizes[1])
 	if got := d.Screen(); got != left {
 		t.Errorf("left:\n%s\nfound:\n%s", left, got)
@@ -154,7 +154,7 @@ func TestSessionOfANewerVersion(t *testing.T) {
 	h := &home{}
 	dir := lamp(t)
 	h.sit(t, dir, sizes[1])
-	h.m.Abandon()
+	h.m.Shutdown()
 
 	for name, desk := range h.desk {
 		h.desk[name] = strings.Replace(desk, `"format":1`, `"format":2`, 1)
@@ -163,7 +163,7 @@ func TestSessionOfANewerVersion(t *testing.T) {
 	want := maps.Clone(h.desk)
 	d := h.sit(t, dir, sizes[1])
 	d.See("saved by a newer version")
-	h.m.Abandon()
+	h.m.Shutdown()
 	if len(want) != 1 || !maps.Equal(h.desk, want) ||
 		!strings.Contains(h.desk[slices.Collect(maps.Keys(want))[0]], `"format":2`) {
 		t.Errorf("%v became %v", want, h.desk)

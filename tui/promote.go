@@ -54,7 +54,7 @@ func (rc *runController) runPreflight() {
 
 			return callbackMsg(func() {
 				if rc.ws == ws && rc.destinationQueries == last {
-					rc.panes["promote"].Update(promote.Looked{Preflight: found, Err: err})
+					rc.panes["promote"].Update(promote.DestinationsListed{Preflight: found, Err: err})
 				}
 			})
 		})

@@ -63,7 +63,7 @@ func (rc *runController) askWhereToSave() {
 
 // saveTrace writes the trace of the run. It replaces an existing file only if the user agrees.
 func (rc *runController) saveTrace(file string, replace bool) {
-	t := rc.past.recording.Whole()
+	t := rc.past.recording.FullTrace()
 	rc.queueCmd(func() tea.Msg {
 		if _, err := os.Stat(file); !replace && !errors.Is(err, os.ErrNotExist) {
 			return callbackMsg(func() {
@@ -136,7 +136,7 @@ func (rc *runController) showRecord(r Record) {
 
 	app := rc.snap.Result.App
 	rc.past = pastView{traceOnly: true}
-	rc.past.recording.Take(history.Record(r.Name, r.Trace, app))
+	rc.past.recording.Append(history.Record(r.Name, r.Trace, app))
 	rc.past.view = rc.past.recording.At(r.Trace.Len() - 1)
 	rc.switchLens(Run, "timeline")
 	rc.showRun()
@@ -145,7 +145,7 @@ func (rc *runController) showRecord(r Record) {
 	rc.message = pane.ShowStatus{
 		Text: i18n.Textf("%s: %s; Enter goes to one, F5 goes on, Shift+F5 closes", r.Name, events),
 	}
-	if strangers := history.Strangers(r.Trace, app); len(strangers) > 0 {
+	if strangers := history.UnknownPaths(r.Trace, app); len(strangers) > 0 {
 		text := i18n.Textf("this application does not have what the trace tells of: %s", strings.Join(strangers, ", "))
 		rc.message = pane.ShowStatus{Text: text, Problem: true}
 	}
@@ -162,14 +162,14 @@ func (rc *runController) simulateFromRecord(change []scenario.Step) {
 	newWorld := func() session.World { return cfg.NewWorld(v.App, o) }
 	var w session.World
 
-	title := i18n.Textf("going back to %s", pane.Clock(v.Now))
+	title := i18n.Textf("going back to %s", pane.FormatClock(v.Now))
 	rc.jobs.start(title, func(ctx context.Context, _ func(i18n.Text)) error {
 		o, _ = simulationOptions(cfg, ws) // the valid lines of a profile are used even if others have errors
 		w = newWorld()
-		whatif.Bring(w, v.Statuses, nil)
+		whatif.Reproduce(w, v.Statuses, nil)
 		return ctx.Err()
 	}, func(error) {
-		rc.branches = branches{newWorld: newWorld, name: i18n.Textf("from %s of %s", pane.Clock(v.Now), v.Record)}
+		rc.branches = branches{newWorld: newWorld, name: i18n.Textf("from %s of %s", pane.FormatClock(v.Now), v.Record)}
 		rc.showSession(session.New(w, v.App, initialSpeed))
 		rc.message = pane.ShowStatus{Text: i18n.Textf("a simulation goes on %s", rc.branches.name)}
 		rc.executeSteps(change)

@@ -66,7 +66,7 @@ func TestEnterOnlyOpensWhatIsDeployed(t *testing.T) {
 func TestWorkbenchReturnsToWhatWasOpen(t *testing.T) {
 	before := push(t, 80, 24)
 	before.Keys("ctrl+q", "k")
-	before.m.Abandon()
+	before.m.Shutdown()
 	rollout := canary
 	deployed := func(p *labour) []tui.Deployment {
 		prod := p.runningIn("prod", canary)

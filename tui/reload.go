@@ -139,7 +139,7 @@ func (rc *runController) isReloadWaiting() bool {
 // shouldOfferReload reports whether the lab has outdated instances that nothing is about to upgrade.
 func (rc *runController) shouldOfferReload(v *live.View) bool {
 	return rc.inLocalLab() && !v.Rollout.HasSteps() && slices.ContainsFunc(v.Statuses, func(s manager.Status) bool {
-		return explain.Needs(s) != message.UpToDate
+		return explain.NeededUpgrade(s) != message.UpToDate
 	})
 }
 

@@ -75,7 +75,7 @@ func pathOf(op manager.Op) string {
 // failureOf returns when an instance has failed, and whether it is still in that state.
 func failureOf(s manager.Status) (at time.Time, failed bool) {
 	if s.Failure != nil {
-		return s.Failure.Time, explain.Failing(s)
+		return s.Failure.Time, explain.IsFailing(s)
 	}
 	return s.Since, s.State == lifecycle.Problem
 }
@@ -236,7 +236,7 @@ func isSettled(v *live.View) bool {
 func countStarted(v *live.View) (started int) {
 	for _, s := range v.Statuses {
 		isChanging := s.Restarting || s.Dying
-		if pane.Works(s) && !isChanging && !s.UpdateFailed() {
+		if pane.IsWorking(s) && !isChanging && !s.UpdateFailed() {
 			started++
 		}
 	}

@@ -49,7 +49,7 @@ func (s *screenModel) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 		s.screen.Invalidate()
 	}
 
-	s.screen.Hear(msg)
+	s.screen.ObserveCapabilities(msg)
 	var cmds []tea.Cmd
 	for _, msg := range splitEscape(msg) {
 		msgs, wait := s.paste.step(msg, time.Since(s.idleSince), s.currentKeyEffect())
@@ -128,11 +128,11 @@ func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 	// Signals only cancel ctx. If the program also had a signal handler of its own, the two handlers could wait for
 	// each other forever.
 	var program *tea.Program
-	scr := screen.Over(out, os.Environ(), func() { program.Send(repaintMsg{}) })
+	scr := screen.New(out, os.Environ(), func() { program.Send(repaintMsg{}) })
 	program = tea.NewProgram(&screenModel{Model: m, screen: scr, in: in},
 		tea.WithContext(ctx), tea.WithoutSignalHandler(),
 		tea.WithInput(in), tea.WithOutput(scr.Output()), tea.WithFPS(modeChecksPerSecond))
-	defer m.Abandon()
+	defer m.Shutdown()
 
 	restore := inputRestorer(in)
 

@@ -69,7 +69,7 @@ func staged(b *testing.B, files map[string]string) *screenModel {
 
 	s := &screenModel{
 		Model:  New(Config{Workspace: ws}),
-		screen: screen.Over(io.Discard, []string{"TERM=xterm-256color"}, func() {}),
+		screen: screen.New(io.Discard, []string{"TERM=xterm-256color"}, func() {}),
 	}
 
 	s.Update(tea.ColorProfileMsg{Profile: colorprofile.TrueColor})

@@ -55,7 +55,7 @@ func TestTypedTextOutlivesAPanic(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	lost, err := autosave.Open(state, now).Lost(again)
+	lost, err := autosave.Open(state, now).LostDrafts(again)
 	if err != nil || len(lost) != 1 || !strings.HasPrefix(lost[0].Texts[0].Text, "typed#") {
 		t.Errorf("lost %v, %v", lost, err)
 	}

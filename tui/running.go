@@ -465,7 +465,7 @@ func (rc *runController) runActions() []pane.Action {
 
 	timeOff := cmp.Or(noRunOff, rc.kind().Lacks(live.Pause))
 	if rc.past.view != nil {
-		timeOff = pane.First(timeOff, "time is paused while you look at the past")
+		timeOff = pane.FirstReason(timeOff, "time is paused while you look at the past")
 	}
 
 	stepOff = timeOff

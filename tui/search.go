@@ -102,7 +102,7 @@ func (s *searchDialog) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	case tea.PasteMsg:
 		s.focusedField().Update(msg)
 	case tea.MouseWheelMsg:
-		s.list.Scroll(pane.Wheel(msg))
+		s.list.Scroll(pane.WheelRows(msg))
 	case tea.MouseClickMsg:
 		if s.list.Click(msg.Y - listTop - 1) {
 			return s.openSelectedHit()

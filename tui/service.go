@@ -131,7 +131,7 @@ func (rc *runController) continueRestart() {
 		return
 	}
 
-	switch recovered, stopReason := r.Back(rc.run.View()); {
+	switch recovered, stopReason := r.CheckRecovered(rc.run.View()); {
 	case rc.request == nil || rc.request != r.request || r.request.failed:
 		rc.endRestart(r)
 	case stopReason != "":

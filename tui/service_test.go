@@ -48,14 +48,14 @@ func TestKeysOfAService(t *testing.T) {
 func TestCopiesRestartInTurn(t *testing.T) {
 	for _, fails := range []bool{false, true} {
 		p := onTomcat(t)
-		p.lab.Alter = func(v *live.View) { v.Barrier = barrier.Because(barrier.Updating, "/front/haproxy") }
+		p.lab.Alter = func(v *live.View) { v.Barrier = barrier.ResultFor(barrier.Updating, "/front/haproxy") }
 		p.Keys("S")
 		p.hear()
 		if len(p.lab.Done) != 1 {
 			t.Fatalf("before the balancer has the first one again: %q", p.lab.Done)
 		}
 
-		p.lab.Alter = func(v *live.View) { v.Barrier = barrier.Because(barrier.Working, "/app1") }
+		p.lab.Alter = func(v *live.View) { v.Barrier = barrier.ResultFor(barrier.Working, "/app1") }
 		p.hear()
 		if len(p.lab.Done) != 1 {
 			t.Fatalf("before the agent has answered: %q", p.lab.Done)
@@ -99,7 +99,7 @@ func TestAnotherFailureDoesNotHurryARestart(t *testing.T) {
 		p := onTomcat(t)
 		var waited time.Duration
 		p.lab.Alter = func(v *live.View) {
-			v.Barrier = barrier.Because(cause, "/back/mysql")
+			v.Barrier = barrier.ResultFor(cause, "/back/mysql")
 			v.Now = waited
 
 			for k := range v.Statuses {

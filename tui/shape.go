@@ -9,21 +9,21 @@ import (
 )
 
 // copyInstance adds a copy of an instance to the files and to the run.
-func (ed *editController) copyInstance(c pane.Copies) {
+func (ed *editController) copyInstance(c pane.CopyInstance) {
 	edits, err := refactor.Copy(ed.snap.Result, c.Path, c.Name)
 	path := model.Parent(c.Path) + "/" + c.Name
 	ed.applyModelEdits(i18n.Textf("added %s to the text", path), pane.Selected{Instance: path}, edits, err)
 }
 
 // deleteInstance removes an instance from the files and, after confirmation, from the run.
-func (ed *editController) deleteInstance(d pane.Deletes) {
+func (ed *editController) deleteInstance(d pane.DeleteInstance) {
 	edits, err := refactor.Delete(ed.snap.Result, d.Path)
 	title := i18n.Textf("removed %s from the text", d.Path)
 	ed.applyModelEdits(title, pane.Selected{Instance: model.Parent(d.Path)}, edits, err)
 }
 
 // addInstance adds an instance to the files and to the run.
-func (ed *editController) addInstance(a pane.Adds) {
+func (ed *editController) addInstance(a pane.AddInstance) {
 	c, err := refactor.Instantiate(ed.snap.Result, a.Parent, a.Component, a.Name)
 	for _, f := range c.Files { // a new file is created when the text is saved
 		c.Edits = append(c.Edits, source.Edit{Place: source.Place{File: f.Name}, With: f.Text})
@@ -34,7 +34,7 @@ func (ed *editController) addInstance(a pane.Adds) {
 }
 
 // addToList adds an import or a child to a component.
-func (ed *editController) addToList(e pane.Enlists) {
+func (ed *editController) addToList(e pane.AddListEntry) {
 	edits, err := refactor.Enlist(ed.snap.Result, e.Component, e.List, e.Entry)
 	title := i18n.Textf("%s is among the %s of %s now", e.Entry, e.List, e.Component)
 	ed.applyModelEdits(title, pane.Selected{}, edits, err)

@@ -15,7 +15,13 @@ func pupil(t *testing.T, number int, lang diag.Language) *driver {
 	p := &driver{t: t, dir: desk.Root}
 	p.Driver = drive(t, 80, 24, tui.Config{
 		Getenv: getenv(), Seed: 1, Language: lang,
-		Course: &tui.Course{Course: course.Own(), Open: desk.Open, Reset: desk.Reset, Back: desk.Back, Begin: number},
+		Course: &tui.Course{
+			Course: course.Builtin(),
+			Open:   desk.Open,
+			Reset:  desk.Reset,
+			Back:   desk.UndoReset,
+			Begin:  number,
+		},
 	}, &p.m)
 
 	return p
@@ -43,7 +49,7 @@ func TestExerciseFollowsTheStep(t *testing.T) {
 // When the user leaves the text of any exercise, its first step is in sight.
 func TestExercisesShowTheirFirstStep(t *testing.T) {
 	t.Parallel()
-	for i := range course.Own().Exercises {
+	for i := range course.Builtin().Exercises {
 		p := pupil(t, i+1, diag.French)
 		p.Keys("enter")
 		p.See("\n ▸ ")
@@ -67,7 +73,7 @@ func TestRulesAtTheSmallSize(t *testing.T) {
 		p.Miss("THAT sess…")
 		p.command("", "grow.drl")
 		p.Keys("ctrl+a")
-		p.Paste(course.Own().Exercises[12].Solution["rules.autonomic/grow.drl"])
+		p.Paste(course.Builtin().Exercises[12].Solution["rules.autonomic/grow.drl"])
 		p.Keys("f5")
 		p.WaitRest()
 		p.Keys("ctrl+k", "R")

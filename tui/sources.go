@@ -88,7 +88,7 @@ func (rc *runController) causeOf(s manager.Status) (place pane.Open, found bool)
 	n, ok := v.Log.LastFrame(s.Path)
 	vague := place.Line == 0 || filepath.Ext(place.File) == ".properties"
 	if ok && vague && s.Failure.Time.Sub(v.Log.At(n).Time) < time.Minute {
-		if frame, _ := rc.project.Innermost(rc.snap, v, n); frame.File != "" {
+		if frame, _ := rc.project.InnermostFrame(rc.snap, v, n); frame.File != "" {
 			return frame, true
 		}
 	}

@@ -168,7 +168,7 @@ type Model struct {
 // editorPane is the interface between the root and the editor.
 type editorPane interface {
 	pane.Pane
-	pane.Located
+	pane.PlaceProvider
 	Inserting() bool
 	Opened() []editor.Opened
 	Return(o editor.Opened) []pane.Intent
@@ -291,8 +291,8 @@ func (m *Model) notifyPanes(notice tea.Msg) {
 	}
 }
 
-// Abandon cancels running work and saves the session. The caller calls it after the event loop has ended.
-func (m *Model) Abandon() {
+// Shutdown cancels running work and saves the session. The caller calls it after the event loop has ended.
+func (m *Model) Shutdown() {
 	m.weak.reset()
 
 	if m.jobs.current != nil {

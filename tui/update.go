@@ -72,7 +72,7 @@ func (m *Model) handleMessage(msg tea.Msg) {
 		m.handleMouse(msg)
 	case frameTick:
 		m.advanceFrame(msg)
-	case News:
+	case LabUpdate:
 		m.runs.handleLabUpdate(msg)
 	case Disk:
 		m.files.handleDiskChange(msg)
@@ -446,7 +446,7 @@ func (m *Model) advanceFrame(t frameTick) {
 	}
 
 	if m.diagram != nil {
-		m.diagram.Pass(passed)
+		m.diagram.AdvanceAnimation(passed)
 	}
 	if !m.isAnimating() {
 		m.lastFrameTime = time.Time{}

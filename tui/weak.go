@@ -270,7 +270,7 @@ func (wp *weakPointController) askAndFix(f weak.Fix) {
 // applyFix applies a fix as one step that can be undone.
 func (wp *weakPointController) applyFix(f weak.Fix, backups string) {
 	if off := wp.state.FixOff(&f); off != "" || wp.subject == nil { // the files changed while the user was asked
-		wp.message = pane.ShowStatus{Text: pane.First(off, wp.state.Failure)}
+		wp.message = pane.ShowStatus{Text: pane.FirstReason(off, wp.state.Failure)}
 		return
 	}
 

@@ -130,7 +130,7 @@ func (wp *weakPointController) playInLab(l weak.Loss, begin, end []scenario.Step
 		wp.showPlayResult(l, "no result yet")
 		wp.queueCmd(func() tea.Msg { // not a job, because cancelling it would leave the fault in place
 			ctx := context.Background()
-			seen := poll.During(ctx, playDuration, latency, func() error { return poll.Get(ctx, url) })
+			seen := poll.Measure(ctx, playDuration, latency, func() error { return poll.Get(ctx, url) })
 			return callbackMsg(func() {
 				wp.playing = false
 				wp.showPlayResult(l, "")

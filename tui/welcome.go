@@ -67,7 +67,7 @@ func (scr *welcomeScreen) handleInput(msg tea.Msg) {
 			w.moved = true
 		}
 	case tea.MouseWheelMsg:
-		w.list.Move(pane.Wheel(msg))
+		w.list.Move(pane.WheelRows(msg))
 		w.moved = true
 	case tea.MouseClickMsg:
 		line := w.lines.Top + msg.Y - w.area.Y

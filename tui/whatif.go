@@ -33,7 +33,7 @@ func (rc *runController) trialFactory() func() session.World {
 		if v.Past != nil {
 			entry = v.Past.Entry
 		}
-		return rc.sim.Again(rc.branches.newWorld, entry)
+		return rc.sim.Replayer(rc.branches.newWorld, entry)
 	}
 
 	ws := rc.ws
@@ -50,8 +50,8 @@ func (rc *runController) trialFactory() func() session.World {
 	return func() session.World {
 		p, _ := profileOf(ws) // the valid lines of a profile are used even if others have errors
 		w := newWorld(&app, simulator.Options{Seed: seed, Profile: p})
-		whatif.Bring(w, v.Statuses, faults)
-		whatif.Steer(w, v.Automation)
+		whatif.Reproduce(w, v.Statuses, faults)
+		whatif.CopyAutomation(w, v.Automation)
 		return w
 	}
 }
@@ -103,13 +103,13 @@ func (rc *runController) experimentsFor(path string) []experiment {
 		{
 			"t",
 			i18n.Textf("%s is stopped", path),
-			pane.First(noMachineOff, stopOff),
+			pane.FirstReason(noMachineOff, stopOff),
 			[]scenario.Step{scenario.Do{Op: stop}},
 			nil,
 		},
 		{
 			"s", i18n.Textf("%s is ten times slower, and starts again", path),
-			pane.First(noMachineOff, stopOff),
+			pane.FirstReason(noMachineOff, stopOff),
 			[]scenario.Step{
 				scenario.Break{Fault: fault.Slow{Path: path, Factor: 10}},
 				scenario.Do{Op: stop},
@@ -122,10 +122,10 @@ func (rc *runController) experimentsFor(path string) []experiment {
 			i18n.Textf("%s is removed", path),
 			"",
 			remove,
-			func() { rc.edits.deleteInstance(pane.Deletes{Path: path}) },
+			func() { rc.edits.deleteInstance(pane.DeleteInstance{Path: path}) },
 		},
 		{"a", i18n.Textf("There is one more: %s", name), addOff, addSteps, func() {
-			rc.edits.copyInstance(pane.Copies{Path: path, Name: name})
+			rc.edits.copyInstance(pane.CopyInstance{Path: path, Name: name})
 		}},
 	}
 }
@@ -135,7 +135,7 @@ func (rc *runController) experimentsFor(path string) []experiment {
 func (rc *runController) addReplicaSteps(
 	v *live.View, path string,
 ) (name string, steps []scenario.Step, off i18n.Text) {
-	name = rc.tree.Free(path)
+	name = rc.tree.UnusedName(path)
 
 	declared := model.Find(v.App.Instances, path)
 	if declared == nil {
@@ -231,7 +231,7 @@ func (rc *runController) showOutcome(e experiment, v *live.View, changedWorld se
 
 	if rc.sim != nil {
 		enter := func() {
-			name := i18n.Textf("what if, from %s: %s", pane.Clock(v.Now), e.title)
+			name := i18n.Textf("what if, from %s: %s", pane.FormatClock(v.Now), e.title)
 			rc.addBranch(rc.sim.Branch(changedWorld, v.App), name)
 		}
 		look := newAction("whatif.look", "g", "Go into that simulation; this one is kept", applyOff, enter)
@@ -281,4 +281,4 @@ func (rc *runController) describeOutcome(v *live.View, o whatif.Outcome) []i18n.
 }
 
 // formatDuration formats a duration.
-func formatDuration(d time.Duration) string { return pane.Clock(d) }
+func formatDuration(d time.Duration) string { return pane.FormatClock(d) }

@@ -60,7 +60,7 @@ func (rc *runController) explanationLines(path string) []overlay.Line {
 	if pane.JobRetries(s) {
 		lines = append(lines, overlay.Line{Text: i18n.Textf("the try before: %s", failureMessage(s).Text)})
 	}
-	if explain.Needs(s) != message.UpToDate && rc.shouldOfferReload(v) {
+	if explain.NeededUpgrade(s) != message.UpToDate && rc.shouldOfferReload(v) {
 		lines = append(lines, overlay.Line{
 			Text: i18n.Textf("→ %s", rc.prefs.translateWithUserKeys("Shift+F4 reloads")),
 		})

@@ -217,14 +217,14 @@ func (p *program) checkOptions() error {
 }
 
 // findSource sets the folder fields of p, and looks for the program's own Dockerfile. It uses the folder that the user
-// named, or else the program's current folder, or else the default from UsualSource.
+// named, or else the program's current folder, or else the default from DefaultSource.
 func (d *Draft) findSource(p *program) (err error) {
 	p.modelDir, err = realPath(d.dir)
 	if err != nil {
 		return err
 	}
 
-	from := filepath.FromSlash(cmp.Or(p.Source, d.Sources()[p.Name], d.UsualSource()))
+	from := filepath.FromSlash(cmp.Or(p.Source, d.Sources()[p.Name], d.DefaultSource()))
 	if from == "" {
 		return i18n.Errorf("the application has no Procfile and no program, also not in src; " +
 			"name its folder with --source")
@@ -264,10 +264,10 @@ func (d *Draft) findSource(p *program) (err error) {
 	return nil
 }
 
-// UsualSource returns the default source folder of the application's program, "src" or ".", or "" if neither contains a
-// program. If the application folder has a manifest, src is only a part of that program, unless src contains the
+// DefaultSource returns the default source folder of the application's program, "src" or ".", or "" if neither contains
+// a program. If the application folder has a manifest, src is only a part of that program, unless src contains the
 // Procfile. A model that roboconf init created has no default source.
-func (d *Draft) UsualSource() string {
+func (d *Draft) DefaultSource() string {
 	in := func(dir string) fs.FS { return os.DirFS(filepath.Join(d.dir, dir)) }
 	for _, dir := range []string{"src", "."} {
 		if isFile(in(dir), procfile) {

@@ -56,9 +56,9 @@ func (d *Draft) findService(name string) (*services.Service, error) {
 	return nil, i18n.Errorf("there is no service %s%s", name, suggestNames(name, known))
 }
 
-// Entitle sets the title of the change, which briefly says what was done, and the path of the instance that it
+// SetTitle sets the title of the change, which briefly says what was done, and the path of the instance that it
 // concerns. The path at may be empty.
-func (d *Draft) Entitle(at string, format i18n.Text, args ...any) {
+func (d *Draft) SetTitle(at string, format i18n.Text, args ...any) {
 	d.title = i18n.Textf(format, args...)
 	d.subject = at
 }

@@ -82,10 +82,10 @@ func (d *Draft) AddOwn(ctx context.Context, o Own) error {
 		ed.connectToDependency(ctx, added, need)
 	}
 
-	d.Entitle(added[0], "added %s", o.Name)
+	d.SetTitle(added[0], "added %s", o.Name)
 
 	if d.code != "" {
-		d.Entitle(added[0], "added %s, with its code in %s", o.Name, d.code)
+		d.SetTitle(added[0], "added %s, with its code in %s", o.Name, d.code)
 	}
 
 	return ed.err
@@ -323,9 +323,9 @@ func (d *Draft) AddPackage(ctx context.Context, name, on string, users []string)
 	ed.connectToDependency(ctx, instances, server.Name)
 
 	if d.title == "" {
-		d.Entitle(firstReplicaPath(server), "added %s", server.Name)
+		d.SetTitle(firstReplicaPath(server), "added %s", server.Name)
 	} else {
-		d.Entitle(firstReplicaPath(server), "added %s: %s", server.Name, d.title)
+		d.SetTitle(firstReplicaPath(server), "added %s: %s", server.Name, d.title)
 	}
 
 	return ed.err
@@ -344,7 +344,7 @@ func (d *Draft) UpgradeService(ctx context.Context, name string) error {
 			err := d.Upgrade(ctx, []catalogue.Ref{{Location: p.Name}})
 			d.cautions = append(d.cautions, d.notes...)
 			d.notes = nil
-			d.Entitle(firstReplicaPath(s), "upgraded the package %s", p.Name)
+			d.SetTitle(firstReplicaPath(s), "upgraded the package %s", p.Name)
 			return err
 		}
 	}

@@ -181,7 +181,7 @@ func (ed *serviceEditor) connectWithAddress(from, to *services.Service) {
 	ed.addEntries(from.Component, "imports", entries...)
 
 	if to.Job {
-		ed.Entitle(firstReplicaPath(from), "%s waits for %s", from.Name, to.Name)
+		ed.SetTitle(firstReplicaPath(from), "%s waits for %s", from.Name, to.Name)
 		return
 	}
 
@@ -214,7 +214,7 @@ func (d *Draft) waitsFor(from, to string, seen map[string]bool) bool {
 
 // noteConnection sets the title of the change, and adds a note, saying in which variable one service finds the other.
 func (ed *serviceEditor) noteConnection(from *services.Service, variable string, to *services.Service) {
-	ed.Entitle(firstReplicaPath(from), "%s finds %s in %s", from.Name, to.Name, variable)
+	ed.SetTitle(firstReplicaPath(from), "%s finds %s in %s", from.Name, to.Name, variable)
 	ed.note("%s", ed.title)
 }
 

@@ -53,10 +53,10 @@ func (d *Draft) SetCount(ctx context.Context, name string, count int) error {
 	}
 
 	copies := i18n.Plural(count, "%d copy", "%d copies")
-	d.Entitle(firstReplicaPath(s), "%s has %s", name, copies)
+	d.SetTitle(firstReplicaPath(s), "%s has %s", name, copies)
 
 	if balancer != "" {
-		d.Entitle(firstReplicaPath(s), "%s has %s, behind %s", name, copies, balancer)
+		d.SetTitle(firstReplicaPath(s), "%s has %s, behind %s", name, copies, balancer)
 	}
 
 	return ed.err

@@ -76,7 +76,7 @@ func (d *Draft) Delete(name string) error {
 		ed.deleteLeftovers()
 	}
 
-	d.Entitle("", "deleted %s", name)
+	d.SetTitle("", "deleted %s", name)
 	return ed.err
 }
 

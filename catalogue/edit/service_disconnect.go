@@ -38,7 +38,7 @@ func (d *Draft) Disconnect(fromName, toName string) error {
 			from.Name, left[0].Prefix, to.Name)
 	}
 
-	d.Entitle(firstReplicaPath(from), "disconnected %s from %s", from.Name, to.Name)
+	d.SetTitle(firstReplicaPath(from), "disconnected %s from %s", from.Name, to.Name)
 	return ed.err
 }
 

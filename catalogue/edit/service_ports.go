@@ -130,7 +130,7 @@ func (ed *serviceEditor) addBackend(balancer, s *services.Service) {
 		ed.caution("%s only passes HTTP on, and it is not known whether %s speaks that", balancer.Name, s.Name)
 	}
 
-	ed.Entitle(firstReplicaPath(s), "%s sends requests to %s", balancer.Name, s.Name)
+	ed.SetTitle(firstReplicaPath(s), "%s sends requests to %s", balancer.Name, s.Name)
 	port := ed.portOf(s)
 	ports := ed.publishedPorts(s)
 
@@ -190,7 +190,7 @@ func (ed *serviceEditor) addBackendFacet(balancer, s *services.Service, withHost
 		ed.setProperty(c.Path, "host", host)
 	}
 
-	ed.Entitle(firstReplicaPath(s), "%s sends the requests for %s to %s", balancer.Name, host, s.Name)
+	ed.SetTitle(firstReplicaPath(s), "%s sends the requests for %s to %s", balancer.Name, host, s.Name)
 }
 
 // webFacet is the app package's equivalent of backendFacet.

@@ -95,7 +95,7 @@ func (d *Draft) Rename(name, to string) error {
 	if index >= len(all) || !strings.EqualFold(all[index].Name, to) {
 		ed.refuse("%s has its name from %s, whose data depend on that path; rename that instance instead",
 			name, firstReplicaPath(s))
-	} else if d.Entitle(firstReplicaPath(&all[index]), "renamed %s to %s", name, to); keepsMachine {
+	} else if d.SetTitle(firstReplicaPath(&all[index]), "renamed %s to %s", name, to); keepsMachine {
 		d.title = i18n.Textf("%s; the machine stays %s, in case it has data", d.title, s.Copies[0].Machine)
 	}
 

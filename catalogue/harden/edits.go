@@ -21,7 +21,7 @@ import (
 // Edit applies a fix to a draft of the application. backups is the backup destination for weak.AddBackup.
 func (a Application) Edit(ctx context.Context, d *edit.Draft, f weak.Fix, backups string) error {
 	service := a.Subject.Services.Named(f.Service)
-	d.Entitle("", "fixed: %s", f.Title())
+	d.SetTitle("", "fixed: %s", f.Title())
 	switch f.Remedy {
 	case weak.AddCopy:
 		return d.SetCount(ctx, f.Service, 2)
@@ -42,7 +42,7 @@ func (a Application) Edit(ctx context.Context, d *edit.Draft, f weak.Fix, backup
 		return d.SetKey(config.Path(config.Environments, a.Subject.Environment), targetkeys.Backup, backups)
 	}
 
-	d.Entitle("", "added the rule repair; it only observes until you accept it")
+	d.SetTitle("", "added the rule repair; it only observes until you accept it")
 	return d.AddRepairRule()
 }
 
@@ -76,7 +76,7 @@ func (a Application) addVolume(d *edit.Draft, s *services.Service) error {
 		}
 	}
 
-	d.Entitle("", "%s has a volume, which starts empty", s.Name)
+	d.SetTitle("", "%s has a volume, which starts empty", s.Name)
 	return nil
 }
 

@@ -85,7 +85,7 @@ func (a *application) hasVolume() bool {
 // createAndCheck writes the application to disk and checks it. It returns the warnings as text, or an error for severe
 // problems.
 func (a *application) createAndCheck(ctx context.Context) (string, error) {
-	if err := scaffold.Empty(a.dir); err != nil {
+	if err := scaffold.CreateEmpty(a.dir); err != nil {
 		return "", err
 	}
 

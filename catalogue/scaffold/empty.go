@@ -18,9 +18,9 @@ var emptyFiles = map[string]string{
 	"graph/VM/target.properties":        "id = empty-docker\nname = Containers for the empty sample\nhandler = docker\n",
 }
 
-// Empty creates an application without software and names it after its folder. The folder may already exist and contain
-// other files, such as a source tree.
-func Empty(dir string) error {
+// CreateEmpty creates an application without software and names it after its folder. The folder may already exist and
+// contain other files, such as a source tree.
+func CreateEmpty(dir string) error {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
 		return err

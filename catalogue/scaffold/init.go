@@ -285,9 +285,9 @@ func writeOrRemove(file, text string) error {
 	return atomicfile.Write(file, []byte(text), 0o644)
 }
 
-// Outdated returns the reason why a model that init wrote no longer matches its project. It returns "" if the model
-// still matches, or if init did not write it.
-func Outdated(ctx context.Context, model string, env lookupEnvFunc) i18n.Text {
+// OutdatedReason returns the reason why a model that init wrote no longer matches its project. It returns "" if the
+// model still matches, or if init did not write it.
+func OutdatedReason(ctx context.Context, model string, env lookupEnvFunc) i18n.Text {
 	b, err := readBaseline(model)
 	root := workspace.RootOf(model)
 	if err != nil || root == "" {

@@ -121,7 +121,7 @@ func TestTheModelFollowsComposeFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	outdated := func(shell map[string]string) string {
-		return Outdated(t.Context(), plan.Model, shellWith(shell)).String()
+		return OutdatedReason(t.Context(), plan.Model, shellWith(shell)).String()
 	}
 
 	if reason := outdated(nil); reason != "" {

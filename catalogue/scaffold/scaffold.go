@@ -32,23 +32,23 @@ const gitAttributes = "# Line ends are part of the version of a recipe, so they 
 // DefaultSample is what a new application contains by default.
 const DefaultSample = "hello"
 
-// FromSample copies a sample into dir and names the new application after that folder.
-func FromSample(dir, from string) error {
+// CreateFromSample copies a sample into dir and names the new application after that folder.
+func CreateFromSample(dir, from string) error {
 	sample, err := samples.Find(from)
 	if err != nil {
 		return err
 	}
 
-	if err := Copy(dir, sample, filepath.Base(dir)); err != nil {
+	if err := CopySample(dir, sample, filepath.Base(dir)); err != nil {
 		return i18n.Errorf("create %s: %w", dir, err)
 	}
 
 	return nil
 }
 
-// WithParents is like Empty, but also creates missing parent folders, because the workbench has no other way to create
-// them. After an error, it removes the folders that it created.
-func WithParents(dir string) (err error) {
+// CreateEmptyWithParents is like Empty, but also creates missing parent folders, because the workbench has no other way
+// to create them. After an error, it removes the folders that it created.
+func CreateEmptyWithParents(dir string) (err error) {
 	missing := missingParents(dir)
 	defer func() {
 		for _, parent := range missing {
@@ -78,8 +78,8 @@ func missingParents(dir string) []string {
 	return append([]string{parent}, missingParents(parent)...)
 }
 
-// Copy copies a sample into dir under the given application name. An empty name keeps the name of the sample.
-func Copy(dir string, sample samples.Sample, name string) error {
+// CopySample copies a sample into dir under the given application name. An empty name keeps the name of the sample.
+func CopySample(dir string, sample samples.Sample, name string) error {
 	return createAtomically(dir, name, func(tmp string) error {
 		if err := copyFiles(tmp, sample.FS); err != nil || name == "" {
 			return err
@@ -221,8 +221,9 @@ func setAppName(dir, name string) error {
 	return nil
 }
 
-// FromCompose creates an application that was converted from Compose files. Its README contains the conversion report.
-func FromCompose(dir string, app *compose.Application, lang diag.Language) error {
+// CreateFromCompose creates an application that was converted from Compose files. Its README contains the conversion
+// report.
+func CreateFromCompose(dir string, app *compose.Application, lang diag.Language) error {
 	files := fileTexts(app)
 	files["README.md"] = locale.In(lang, readmeText(app))
 	if err := createAtomically(dir, app.Name, func(tmp string) error { return writeFiles(tmp, files) }); err != nil {

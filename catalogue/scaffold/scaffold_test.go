@@ -9,12 +9,12 @@ import (
 func TestTheWorkbenchCreatesTheParentsOfAnApplication(t *testing.T) {
 	top := t.TempDir()
 	dir := filepath.Join(top, "ma boutique", "essais")
-	err := WithParents(filepath.Join(dir, "7up"))
+	err := CreateEmptyWithParents(filepath.Join(dir, "7up"))
 	if left, _ := os.ReadDir(top); err == nil || len(left) > 0 {
 		t.Errorf("an invalid name leaves %v: %v", left, err)
 	}
 
-	if err := WithParents(filepath.Join(dir, "é")); err != nil {
+	if err := CreateEmptyWithParents(filepath.Join(dir, "é")); err != nil {
 		t.Fatal(err)
 	}
 

@@ -16,7 +16,7 @@ import (
 // roboconf-agent with a short drain time, because roboconf down stops everything and does not wait for a long recipe.
 func agentCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
-		Use:                reach.AgentWord,
+		Use:                reach.AgentSubcommand,
 		Hidden:             true,
 		Short:              "Run as the agent of a machine",
 		DisableFlagParsing: true,

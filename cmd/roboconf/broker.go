@@ -14,7 +14,7 @@ import (
 // it.
 func brokerCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
-		Use:                reach.BrokerWord,
+		Use:                reach.BrokerSubcommand,
 		Hidden:             true,
 		Short:              "Run as a broker in a container",
 		DisableFlagParsing: true,

@@ -17,7 +17,7 @@ import (
 // do not call it.
 func manageCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
-		Use:    reach.ManageWord,
+		Use:    reach.ManageSubcommand,
 		Hidden: true,
 		Short:  "Manage a deployment in the background",
 		Args:   cobra.NoArgs,
@@ -35,7 +35,7 @@ func manageCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 // host.
 func serveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
-		Use:    reach.ServeWord + " APPLICATION",
+		Use:    reach.ServeSubcommand + " APPLICATION",
 		Hidden: true,
 		Short:  "Answer a client on another host",
 		Args:   cli.ExactArgs(1),

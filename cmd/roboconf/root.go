@@ -37,7 +37,8 @@ func run(args []string, s cli.Streams) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 
-	context.AfterFunc(ctx, func() { time.AfterFunc(cli.OneSignal, stop) }) // a second Ctrl-C kills the program
+	// a second Ctrl-C kills the program
+	context.AfterFunc(ctx, func() { time.AfterFunc(cli.RepeatedSignalWindow, stop) })
 	h := newHost(s.Report)
 	defer h.Close()
 
@@ -156,7 +157,7 @@ func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 		operate.RunCommand(s, h), open, access.TokenCommand(s, h), exec, forward, operate.GiveUpCommand(s, h),
 	}
 
-	reach.InEnvironments(s, slices.Concat(deployed, operating)...)
+	reach.AddEnvironmentFlag(s, slices.Concat(deployed, operating)...)
 
 	ofFiles := []*cobra.Command{
 		authoring.CheckCommand(s, h), authoring.FmtCommand(s), authoring.InspectCommand(s), authoring.GraphCommand(s),

@@ -44,10 +44,10 @@ func (m Membership) Joined() bool { return m.Code != Code{} }
 // Leave clears the membership. The name is kept as the default for the next class.
 func (m *Membership) Leave() { *m = Membership{Key: m.Key, Name: m.Name} }
 
-// Hear updates the membership with the trainer's reply. A zero Reply means that the trainer did not answer. A refusal
-// cancels the membership, with one exception: for an accepted member, WrongCode counts as no answer, because another
-// class may be using the same address for a while.
-func (m *Membership) Hear(now time.Time, r Reply) {
+// ApplyReply updates the membership with the trainer's reply. A zero Reply means that the trainer did not answer. A
+// refusal cancels the membership, with one exception: for an accepted member, WrongCode counts as no answer, because
+// another class may be using the same address for a while.
+func (m *Membership) ApplyReply(now time.Time, r Reply) {
 	m.Silent = r == (Reply{}) || (r.Verdict == WrongCode && m.Reply.Verdict == Accepted)
 	if m.Silent {
 		return
@@ -133,16 +133,16 @@ func (r *Record) Move(to Position) {
 	}
 }
 
-// Farewell returns the request that removes the student from the class. The student has a different token in each
+// LeaveRequest returns the request that removes the student from the class. The student has a different token in each
 // class.
-func (m Membership) Farewell() Request {
+func (m Membership) LeaveRequest() Request {
 	token := digest(fmt.Sprint(m.Key, m.Code.Secret))
 	return Request{Version: Version, Kind: Leave, Secret: m.Code.Secret, Token: token}
 }
 
 // Request returns the next request to send: a Join until the trainer has accepted the student, and a Report after that.
 func (r Record) Request(exercises []string) Request {
-	q := r.Farewell()
+	q := r.LeaveRequest()
 	q.Kind = Join
 	q.Name = r.Name
 	q.At = r.At

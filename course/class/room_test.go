@@ -83,7 +83,7 @@ func TestTimeOnAStepIgnoresTheClockOfTheStudent(t *testing.T) {
 		for range d / Heartbeat {
 			now, own = now.Add(Heartbeat), own.Add(Heartbeat)
 			r.Tick(own)
-			r.Hear(own, room.Receive(now, r.Request(room.Exercises)))
+			r.ApplyReply(own, room.Receive(now, r.Request(room.Exercises)))
 		}
 
 		if got := room.Rows(now, ByTime)[0]; got.State != state || got.For != spent {

@@ -46,10 +46,10 @@ func (i Instruction) hasFlag(names ...string) bool {
 	})
 }
 
-// Step returns the line of the numbered step of a stage, or 0 if there is no such step. It counts steps from 1, as
-// BuildKit does. A stage without a name is called "stage-N", or "" if it is the only stage (prefixCommand in
+// LineOfStep returns the line of the numbered step of a stage, or 0 if there is no such step. It counts steps from 1,
+// as BuildKit does. A stage without a name is called "stage-N", or "" if it is the only stage (prefixCommand in
 // dockerfile2llb of moby/buildkit).
-func (f File) Step(stage string, step int) int {
+func (f File) LineOfStep(stage string, step int) int {
 	stages := 0
 	counted := 0
 	inside := false

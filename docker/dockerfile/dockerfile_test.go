@@ -60,7 +60,7 @@ func FuzzParse(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, text string) {
 		file := Parse(text)
-		file.Step("b", 2)
+		file.LineOfStep("b", 2)
 		file.Copies("a/b")
 		file.NeedsBuildKit()
 		Bases(text, nil)

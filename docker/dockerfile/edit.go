@@ -91,9 +91,9 @@ func WithBases(text string, images map[int]string) string {
 
 var fromOptionPattern = regexp.MustCompile("\\bfrom=[^\\s,\\\\`]+")
 
-// Renamed returns the text with other names for some of the images that Bases finds. rename returns the new name of an
-// image, or "" to keep its name.
-func Renamed(text string, args map[string]string, rename func(image string) string) string {
+// RenameImages returns the text with other names for some of the images that Bases finds. rename returns the new name
+// of an image, or "" to keep its name.
+func RenameImages(text string, args map[string]string, rename func(image string) string) string {
 	for _, b := range Bases(text, args) {
 		name := rename(b.Image)
 		if name == "" {

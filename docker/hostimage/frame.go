@@ -24,9 +24,9 @@ var publicEtcFiles = []string{
 	"protocols", "services", "ssl/certs", "ssl/openssl.cnf", "timezone",
 }
 
-// Lent returns the host folders that must be mounted read-only into an image from WriteFrame. These are usr, and the
-// top-level program folders that older systems keep outside of usr.
-func Lent(root string) []string {
+// HostFoldersToMount returns the host folders that must be mounted read-only into an image from WriteFrame. These are
+// usr, and the top-level program folders that older systems keep outside of usr.
+func HostFoldersToMount(root string) []string {
 	list := []string{"usr"}
 	for _, top := range topLevelDirs {
 		if info, err := os.Lstat(filepath.Join(root, top)); err == nil && info.IsDir() {
@@ -59,7 +59,7 @@ func (a *archive) writeFrame() error {
 		return err
 	}
 
-	for _, dir := range Lent(a.host.root) {
+	for _, dir := range HostFoldersToMount(a.host.root) {
 		if err := a.writeFolder(dir, 0o755); err != nil {
 			return err
 		}

@@ -26,7 +26,7 @@ func TestAFrame(t *testing.T) {
 		}
 	}
 
-	if got := Lent(root); !slices.Equal(got, []string{"usr", "lib64"}) { // bin is a link into usr
+	if got := HostFoldersToMount(root); !slices.Equal(got, []string{"usr", "lib64"}) { // bin is a link into usr
 		t.Errorf("%q are lent", got)
 	}
 

@@ -85,8 +85,8 @@ func withoutTriggers(paragraph string) string {
 	return strings.Join(lines, "\n")
 }
 
-// Finished returns an error if one of the packages is half installed.
-func (h *Host) Finished(packages []string) error {
+// CheckFullyInstalled returns an error if one of the packages is half installed.
+func (h *Host) CheckFullyInstalled(packages []string) error {
 	var list []string
 	for _, name := range packages {
 		if p := h.packages[name]; p != nil && p.state != stateInstalled {

@@ -38,7 +38,7 @@ type Summary struct {
 // Write writes the named packages as a tar archive of a complete file system. Cancelling the context stops it. The
 // same packages produce the same archive.
 func (h *Host) Write(ctx context.Context, w io.Writer, packages []string, o Options) (Summary, error) {
-	if err := h.Finished(packages); err != nil {
+	if err := h.CheckFullyInstalled(packages); err != nil {
 		return Summary{}, err
 	}
 

@@ -21,8 +21,8 @@ type Request struct {
 // IsFixed reports whether the model names a single port of the host.
 func (r Request) IsFixed() bool { return r.HostLast == 0 }
 
-// At returns the port that is published if the request gets the given host port.
-func (r Request) At(port uint16) model.PublishedPort {
+// WithHostPort returns the port that is published if the request gets the given host port.
+func (r Request) WithHostPort(port uint16) model.PublishedPort {
 	p := r.PublishedPort
 	p.Host = port
 	p.HostLast = 0
@@ -91,7 +91,11 @@ func (h Host) Choose(requests []Request, yields func(Holder) bool) (choices []Ch
 	for _, r := range slices.SortedStableFunc(slices.Values(requests), byRank) {
 		c := h.choosePort(r, yields)
 		choices = append(choices, c)
-		h.Holders = append(h.Holders, Holder{PublishedPort: r.At(c.Port), Name: i18n.Raw(r.Path), Path: r.Path})
+		h.Holders = append(h.Holders, Holder{
+			PublishedPort: r.WithHostPort(c.Port),
+			Name:          i18n.Raw(r.Path),
+			Path:          r.Path,
+		})
 	}
 
 	return choices
@@ -102,7 +106,7 @@ func (h Host) rank(r Request) int {
 	switch {
 	case r.IsFixed():
 		return 0
-	case h.Kept.Of(r) != 0:
+	case h.Kept.PortOf(r) != 0:
 		return 1
 	case h.inheritedPort(r) != 0:
 		return 2
@@ -113,7 +117,7 @@ func (h Host) rank(r Request) int {
 
 // choosePort chooses the host port for a single request.
 func (h Host) choosePort(r Request, yields func(Holder) bool) Choice {
-	kept := h.Kept.Of(r)
+	kept := h.Kept.PortOf(r)
 	first := cmp.Or(h.inheritedPort(r), r.Host)
 	c := Choice{Request: r, Busy: h.findHolder(r, first)}
 	switch {
@@ -149,7 +153,7 @@ func (h Host) choosePort(r Request, yields func(Holder) bool) Choice {
 // removed passes its port on, even to a machine with another name. Without such a machine, a request for a fixed port
 // tries that port again.
 func (h Host) inheritedPort(r Request) (port uint16) {
-	kept := h.Kept.Of(r)
+	kept := h.Kept.PortOf(r)
 
 	for _, leaving := range h.Holders {
 		if !leaving.Leaves || leaving.Protocol != r.Protocol || h.findHolder(r, leaving.Host) != nil {
@@ -159,7 +163,7 @@ func (h Host) inheritedPort(r Request) (port uint16) {
 		previous := Request{leaving.Path, r.PublishedPort}
 		previous.Machine = leaving.Machine
 
-		wasAssigned := h.Kept.Of(previous) == leaving.Host
+		wasAssigned := h.Kept.PortOf(previous) == leaving.Host
 		inRange := leaving.Host >= r.Host && leaving.Host <= r.HostLast
 		if previous == r && (wasAssigned || inRange) {
 			return leaving.Host
@@ -177,7 +181,7 @@ func (h Host) inheritedPort(r Request) (port uint16) {
 
 // findHolder returns the holder that keeps a request from getting a port, or nil if the port is free.
 func (h Host) findHolder(r Request, port uint16) *Holder {
-	wanted := r.At(port)
+	wanted := r.WithHostPort(port)
 	released := false
 	for _, other := range h.Holders {
 		switch {

@@ -23,7 +23,7 @@ const usual, fixed = "/a 8000-8002:80", "/a 8000:80"
 // holder parses "PATH PORT" for a machine that leaves; instead of a path, "lab" or "stopped" is another deployment.
 func holder(text string) Holder {
 	r := request(text)
-	h := Holder{PublishedPort: r.At(r.Host), Name: "a lab", Stopped: r.Path == "stopped"}
+	h := Holder{PublishedPort: r.WithHostPort(r.Host), Name: "a lab", Stopped: r.Path == "stopped"}
 	if strings.HasPrefix(r.Path, "/") {
 		h.Path = r.Path
 		h.Leaves = true
@@ -107,7 +107,8 @@ func TestStore(t *testing.T) {
 	r := request(usual)
 	err := cmp.Or(os.WriteFile(s.filePath("d"), []byte(format1), 0o600),
 		s.Keep("d", "blog", []Choice{{Request: r, Port: 8002}}))
-	if err != nil || s.Kept("d", "shop").Of(r) != 8001 || s.Kept("d", "blog").Of(r) != 8002 || len(s.Reserved()) != 2 {
+	if err != nil || s.Kept("d", "shop").PortOf(r) != 8001 ||
+		s.Kept("d", "blog").PortOf(r) != 8002 || len(s.Reserved()) != 2 {
 		t.Fatalf("%v, %v", s.readFile(s.filePath("d")), err)
 	}
 

@@ -39,8 +39,8 @@ func (r Request) toAssignment(port uint16) Assignment {
 // another port, or may be.
 type Assignments []Assignment
 
-// Of returns the port that is assigned to a request, or 0 if there is none.
-func (list Assignments) Of(r Request) uint16 {
+// PortOf returns the port that is assigned to a request, or 0 if there is none.
+func (list Assignments) PortOf(r Request) uint16 {
 	for _, a := range list {
 		if a.matches(r) {
 			return a.Port
@@ -63,7 +63,7 @@ func (list Assignments) withChoices(choices []Choice) Assignments {
 			c.Port = 0
 		}
 
-		if list.Of(c.Request) == c.Port {
+		if list.PortOf(c.Request) == c.Port {
 			continue
 		}
 

@@ -259,7 +259,7 @@ func TestHybrid(t *testing.T) {
 		}
 		a.roboconf(t, "shop-web1-", "shell", "--site", a.dir, "--at", name, "/web1", "hostname")
 		a.roboconf(t, "its machines are removed", "down", "--at", name, a.dir)
-		hosts.Clean(t)
+		hosts.CheckNoLeftovers(t)
 		if left := a.instances(t); len(left) > 0 {
 			t.Errorf("left in the cloud: %q", left)
 		}

@@ -89,7 +89,7 @@ func TestKilledManagerElsewhere(t *testing.T) {
 func (p *staging) down(t *testing.T) {
 	t.Helper()
 	p.roboconf(t, "its machines are removed", "down", "--at", "staging", p.dir)
-	p.Clean(t)
+	p.CheckNoLeftovers(t)
 	p.everywhere(t, "rm -f /tmp/told /tmp/hang")
 }
 

@@ -124,7 +124,7 @@ func (p *driver) shows(texts ...string) func() error {
 	return func() error {
 		select {
 		case _, open := <-p.run.News():
-			p.Send(tui.News{Lab: p.run, Over: !open})
+			p.Send(tui.LabUpdate{Lab: p.run, Over: !open})
 		default:
 		}
 

@@ -214,7 +214,7 @@ func (l *laptop) restartsFront(t *testing.T) {
 	f, st := l.managed(t, deployment.In(l.dir, "staging"))
 	events := follow(t, f, st.Revision)
 	events.Expect("/")
-	l.account.Happen(t, front.InstanceID, "stopped", "Client.UserInitiatedShutdown")
+	l.account.ChangeInstanceState(t, front.InstanceID, "stopped", "Client.UserInitiatedShutdown")
 	events.For(t, 0, "the balancer again", reaches("/front/haproxy", lifecycle.DeployedStarted))
 	l.push(t)
 	if now := l.machine(t, "/front").PublicIPAddress; now == front.PublicIPAddress || !strings.Contains(l.url, now) {

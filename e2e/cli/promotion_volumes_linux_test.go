@@ -65,7 +65,7 @@ func TestPromotionWithAVolume(t *testing.T) {
 	push("row\tstop\trow")
 
 	l.killManagerOf(t, on) // the laptop is off at the end, and its user wants more time
-	l.account.Happen(t, l.machine(t, "/db").InstanceID, "poweroff", "")
+	l.account.ChangeInstanceState(t, l.machine(t, "/db").InstanceID, "poweroff", "")
 	wait.True(t, "the end of the machine", func() bool { return len(l.account.View(t).Instances) == 0 })
 	l.edit(t, "environments", "expires = 8h", "expires = 2d")
 	push("row\tstop\trow\trow")

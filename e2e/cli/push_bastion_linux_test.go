@@ -145,7 +145,7 @@ func TestPushThroughABastion(t *testing.T) {
 		return nil
 	})
 	p.roboconf(t, "its machines are removed", "down", on)
-	p.Clean(t)
+	p.CheckNoLeftovers(t)
 }
 
 // A manager on the bastion has no configuration of ssh, and reaches the aliases of the user.
@@ -160,5 +160,5 @@ func TestManagerOnTheBastion(t *testing.T) {
 	p.roboconf(t, "4 of 4 started", "push", "--yes", "--to", "staging", p.dir)
 	p.roboconf(t, "the database is "+p.Addresses[0], "logs", "--site", p.dir, "--at", "staging", "/web")
 	p.roboconf(t, "its machines are removed", "down", "--at", "staging", p.dir)
-	p.Clean(t)
+	p.CheckNoLeftovers(t)
 }

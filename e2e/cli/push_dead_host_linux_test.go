@@ -115,5 +115,5 @@ func TestDeadHost(t *testing.T) {
 	if left := p.Run(t, spare, "ls -A /srv/db; ls /var/lib | grep roboconf"); left != "" {
 		t.Errorf("left: %s", left)
 	}
-	p.Clean(t)
+	p.CheckNoLeftovers(t)
 }

@@ -61,7 +61,7 @@ func TestPushByKeys(t *testing.T) {
 	term.Press("\x1b[15;2~") // Shift+F5
 	destroys(term, "3 machines will be removed")
 	term.Quit()
-	p.Clean(t)
+	p.CheckNoLeftovers(t)
 }
 
 // destroys answers the question of Shift+F5 so that staging is destroyed.

@@ -110,7 +110,7 @@ func TestPush(t *testing.T) {
 	p.shrinks(t)
 
 	p.roboconf(t, "its machines are removed", "down", on)
-	p.Clean(t)
+	p.CheckNoLeftovers(t)
 }
 
 // restarts restarts a host. The manager reports that its machine has a problem, and starts a new agent there.
@@ -273,7 +273,7 @@ func TestPushToAManager(t *testing.T) {
 	if said, err := p.try(t, "status", "--at", "staging", p.dir); err == nil {
 		t.Errorf("the application has a status after its end: %s", said)
 	}
-	p.Clean(t)
+	p.CheckNoLeftovers(t)
 }
 
 // needsPermission holds that a target runs no command on the host of the manager until that is allowed there.

@@ -71,7 +71,7 @@ func TestCommandsOfThePushManual(t *testing.T) {
 	if said := u.typed(t, home, last, "staging"); !strings.Contains(said, "- remove machine /db (VM)") {
 		t.Errorf("%s does not show what goes:\n%s", last, said)
 	}
-	hosts.Clean(t)
+	hosts.CheckNoLeftovers(t)
 }
 
 // typed runs lines of a shell in a folder. The input is a terminal in which the answer is typed. They must succeed.

@@ -237,7 +237,7 @@ func TestReleasedManagerOnAHost(t *testing.T) {
 	}
 	p.restartsSite(t, p.dir, "--at", "staging")
 	p.roboconf(t, "its machines are removed", "destroy", "--at", "staging", p.dir)
-	p.Clean(t)
+	p.CheckNoLeftovers(t)
 }
 
 // runsToday checks that a process on the host of the manager runs the program of today.

@@ -228,7 +228,7 @@ func (u *user) nothingLeft(t testing.TB, domain string) {
 	}
 	defer engine.Close()
 
-	if left, err := engine.Left(t.Context(), domain); err != nil || len(left) > 0 {
+	if left, err := engine.ListLeftovers(t.Context(), domain); err != nil || len(left) > 0 {
 		t.Errorf("the engine still has %q, %v", left, err)
 	}
 

@@ -74,7 +74,7 @@ func playFromKit(t *testing.T, first, last int, kitFlags ...string) {
 	testenv.NoRetry(t)
 
 	s := sit(t, u.Command("roboconf", "learn", strconv.Itoa(first)))
-	for i, e := range course.Own().Exercises[first-1 : last] {
+	for i, e := range course.Builtin().Exercises[first-1 : last] {
 		if i > 0 {
 			s.press("ctrl+k", "j", "n")
 		}

@@ -69,7 +69,7 @@ func TestDevicesAreAway(t *testing.T) {
 		}
 	}
 	s.gone(t)
-	hosts.Clean(t)
+	hosts.CheckNoLeftovers(t)
 }
 
 // recordOnHosts lets each recipe write that it ran to a file of its host.

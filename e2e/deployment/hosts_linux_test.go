@@ -27,7 +27,7 @@ func TestHostsOfLamp(t *testing.T) {
 	s.asForetold(t, "lamp")
 	s.checked(t, "/front")
 	s.gone(t)
-	hosts.Clean(t)
+	hosts.CheckNoLeftovers(t)
 
 	// Only the hosts of the Tomcats have that folder.
 	const list = "test ! -d /var/lib/lamp || ls -A /var/lib/lamp; ps -e -o args | grep -E '[h]aproxy|[m]ariadbd|[t]omcat'"

@@ -49,7 +49,7 @@ func TestWithRabbitMQInAContainer(t *testing.T) {
 	}
 	defer engine.Close()
 
-	if left, err := engine.Left(t.Context(), s.Domain); err != nil || len(left) > 0 {
+	if left, err := engine.ListLeftovers(t.Context(), s.Domain); err != nil || len(left) > 0 {
 		t.Errorf("%q is left: %v", left, err)
 	}
 }

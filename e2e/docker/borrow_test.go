@@ -24,7 +24,7 @@ func frame(t *testing.T, e *docker.Engine) docker.Image {
 	t.Helper()
 
 	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-frame:%d-%s", os.Getpid(), t.Name())}
-	if err := e.ImportFrame(t.Context(), i, nil); errors.Is(err, docker.ErrElsewhere) {
+	if err := e.ImportFrame(t.Context(), i, nil); errors.Is(err, docker.ErrRemoteEngine) {
 		testenv.Missing(t, e2e.Docker.Name, err)
 	} else if err != nil {
 		t.Fatal(err)

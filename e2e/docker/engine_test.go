@@ -71,7 +71,7 @@ func run(t *testing.T, e *docker.Engine, image string, command ...string) string
 
 func forget(t *testing.T, e *docker.Engine, tag string) {
 	t.Cleanup(func() {
-		if err := e.Forget(context.WithoutCancel(t.Context()), tag); err != nil {
+		if err := e.RemoveOwnImage(context.WithoutCancel(t.Context()), tag); err != nil {
 			t.Error(err)
 		}
 	})

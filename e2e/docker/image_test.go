@@ -38,7 +38,7 @@ func TestABaseImageOfThisHost(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := e.Forget(context.WithoutCancel(t.Context()), tag); err != nil {
+		if err := e.RemoveOwnImage(context.WithoutCancel(t.Context()), tag); err != nil {
 			t.Error(err)
 		}
 	})

@@ -110,7 +110,7 @@ func contract(t *testing.T, connect string) {
 					s.ID = m.ID
 				}
 
-				a.Happen(t, s.ID, "stopped", "Client.InstanceInitiatedShutdown")
+				a.ChangeInstanceState(t, s.ID, "stopped", "Client.InstanceInitiatedShutdown")
 			},
 		}
 	})

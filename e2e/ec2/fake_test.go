@@ -35,7 +35,7 @@ func newAccount(t *testing.T, s set) *account {
 // accountOf returns another account of a service, in which everything takes a moment.
 func accountOf(t *testing.T, s set, service *ec2test.Account) *account {
 	t.Helper()
-	a := &account{service.Another()}
+	a := &account{service.NewAccount()}
 	a.Set(t, set{"Boot": 10, "Shutdown": 10, "Lag": 20})
 	a.Set(t, s)
 	return a

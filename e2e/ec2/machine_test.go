@@ -185,7 +185,7 @@ func TestInterrupted(t *testing.T) {
 	a := newAccount(t, set{"Shutdown": 0})
 	s := spec("/vm", a.properties())
 	s.ID = up(t, s).ID
-	a.Happen(t, s.ID, "terminated", "Server.SpotInstanceTermination")
+	a.ChangeInstanceState(t, s.ID, "terminated", "Server.SpotInstanceTermination")
 	_, err := target.Converge(t.Context(), newHandler(t), s, target.Up, options())
 	wants(t, err, target.NotFound, "Server.SpotInstanceTermination")
 }
@@ -320,7 +320,7 @@ func TestPowerOff(t *testing.T) {
 		if err := h.Relabel(t.Context(), s); err != nil {
 			t.Fatal(err)
 		}
-		a.Happen(t, s.ID, "poweroff", "")
+		a.ChangeInstanceState(t, s.ID, "poweroff", "")
 		if m, err := h.Observe(t.Context(), s); err != nil || m.Phase != want {
 			t.Fatalf("%+v, %v; want %s", m, err, want)
 		}

@@ -90,7 +90,7 @@ func live(t *testing.T, a *account, properties map[string]string) {
 	}
 
 	s.ID = up(t, s).ID
-	a.Happen(t, s.ID, "stopped", "Client.UserInitiatedShutdown")
+	a.ChangeInstanceState(t, s.ID, "stopped", "Client.UserInitiatedShutdown")
 	up(t, s)
 	s.Properties["allow"] = "192.0.2.1"
 

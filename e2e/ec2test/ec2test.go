@@ -77,11 +77,11 @@ func Start(t testing.TB, hypervisor cloudtest.Hypervisor, arguments ...string) *
 	}
 
 	a.Address = strings.TrimSpace(address)
-	return a.Another()
+	return a.NewAccount()
 }
 
-// Another returns a new account of the same service.
-func (a *Account) Another() *Account {
+// NewAccount returns a new account of the same service.
+func (a *Account) NewAccount() *Account {
 	return &Account{a.Address, fmt.Sprintf("AKIA%d", accountCount.Add(1)), a.guests}
 }
 
@@ -120,9 +120,9 @@ func (a *Account) Set(t testing.TB, s Settings) {
 	a.callControlAPI(t, http.MethodPut, "/accounts/"+a.Name, body)
 }
 
-// Happen stops or terminates an instance, as its owner or EC2 itself would. state is stopped, terminated, or poweroff
-// for a shutdown from inside the machine. code is the code of the reason that EC2 then reports.
-func (a *Account) Happen(t testing.TB, instance, state, code string) {
+// ChangeInstanceState stops or terminates an instance, as its owner or EC2 itself would. state is stopped, terminated,
+// or poweroff for a shutdown from inside the machine. code is the code of the reason that EC2 then reports.
+func (a *Account) ChangeInstanceState(t testing.TB, instance, state, code string) {
 	t.Helper()
 	a.callControlAPI(t, http.MethodPost,
 		"/instances/"+instance+"?"+url.Values{"state": {state}, "code": {code}}.Encode(), nil)

@@ -88,5 +88,5 @@ func TestRightsOfTheAccountChange(t *testing.T) {
 		t.Error("the host has the password")
 	}
 	converge(target.Gone, "")
-	hosts.Clean(t)
+	hosts.CheckNoLeftovers(t)
 }

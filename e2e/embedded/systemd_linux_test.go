@@ -69,7 +69,7 @@ func TestAgentIsAService(t *testing.T) {
 	if _, err := target.Converge(t.Context(), h, spec, target.Gone, target.Options{}); err != nil {
 		t.Error(err)
 	}
-	hosts.Clean(t)
+	hosts.CheckNoLeftovers(t)
 	if left := run("ls -R /etc/systemd/system | grep roboconf; systemctl list-units --all --no-legend 'roboconf*'; " +
 		"ps -e -o args | grep '[s]leep'"); left != "" {
 		t.Errorf("left:\n%s", left)

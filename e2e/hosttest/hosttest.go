@@ -332,8 +332,9 @@ func (h *Hosts) containerID(address string) string {
 const listLeftoversScript = "ls -a /root /root/.local/share /root/.local/state /tmp; cat /root/.ssh/authorized_keys; " +
 	"ps -e -o args | grep [r]oboconf"
 
-// Clean checks that nothing of Roboconf is left on the hosts, and that they still have an authorized SSH key.
-func (h *Hosts) Clean(t testing.TB) {
+// CheckNoLeftovers checks that nothing of Roboconf is left on the hosts, and that they still have an authorized SSH
+// key.
+func (h *Hosts) CheckNoLeftovers(t testing.TB) {
 	t.Helper()
 	for _, address := range h.Addresses {
 		if left := h.Run(t, address, listLeftoversScript); !strings.Contains(left, "ssh-") ||

@@ -46,7 +46,7 @@ func TestDataOutliveTheServerOnEC2(t *testing.T) {
 	u, account := onEC2(t)
 	host := u.create()
 	u.checkData(host, func() environment.Host {
-		account.Happen(t, account.View(t).Instances[0].InstanceID, "stopped", "")
+		account.ChangeInstanceState(t, account.View(t).Instances[0].InstanceID, "stopped", "")
 
 		wait.True(t, "a stopped server", func() bool {
 			_, err := u.Find(t.Context())

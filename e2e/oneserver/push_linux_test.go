@@ -173,7 +173,7 @@ func halt(t *testing.T, account *ec2test.Account, state string) {
 		t.Fatalf("the machines are %+v", all)
 	}
 
-	account.Happen(t, all[0].InstanceID, state, "")
+	account.ChangeInstanceState(t, all[0].InstanceID, state, "")
 	wait.True(t, "a machine that is off", func() bool { return !account.Guest(all[0].InstanceID).Running() })
 }
 

@@ -73,11 +73,11 @@ func (tr trial) confirm(l weak.Loss, paths ...string) {
 		confirmed = !seen.Lasting && (seen.Failed > 0 || seen.Slowest > 250*time.Millisecond)
 	case l.Lasting:
 		crash()
-		seen = poll.During(tr.t.Context(), tr.window, 0, tr.servesSoon)
+		seen = poll.Measure(tr.t.Context(), tr.window, 0, tr.servesSoon)
 		confirmed = seen.Failed == seen.Requests
 	default:
 		crash()
-		seen = poll.During(tr.t.Context(), tr.window, 0, tr.serves)
+		seen = poll.Measure(tr.t.Context(), tr.window, 0, tr.serves)
 		confirmed = seen.Failed == 0
 	}
 
@@ -112,7 +112,7 @@ func (tr trial) servesSoon() error {
 // briefOutage sends requests from before a fault, because a process may be back when the command ends.
 func (tr trial) briefOutage(crash func()) poll.Result {
 	seen := make(chan poll.Result, 1)
-	go func() { seen <- poll.During(tr.t.Context(), tr.window, 0, tr.serves) }()
+	go func() { seen <- poll.Measure(tr.t.Context(), tr.window, 0, tr.serves) }()
 	crash()
 	return <-seen
 }

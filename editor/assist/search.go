@@ -87,7 +87,7 @@ func indexDeclarations(snap langquery.Snapshot) *searchIndex {
 		x.add(at, Found{at, langquery.KindInstance, i.File, i.Place(i.NameSpan)})
 	}
 
-	for _, u := range names.Apart(snap) {
+	for _, u := range names.NonModelDeclarations(snap) {
 		x.add(u.Name.Text, Found{u.Name.Text, symbolKinds[u.Name.Kind], u.Place.File, u.Place})
 	}
 

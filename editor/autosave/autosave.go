@@ -50,9 +50,9 @@ const (
 	lockSuffix  = ".alive"
 )
 
-// Keep stores the unsaved texts of an application, replacing the previous draft. If everything is saved, it deletes the
-// draft.
-func (s *Store) Keep(ws *workspace.Workspace) error {
+// SaveDraft stores the unsaved texts of an application, replacing the previous draft. If everything is saved, it
+// deletes the draft.
+func (s *Store) SaveDraft(ws *workspace.Workspace) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -128,9 +128,9 @@ func isRunning(file string) bool {
 	return errors.Is(err, filelock.ErrLocked)
 }
 
-// Leave closes the store after the user has saved or discarded everything. It deletes this program's files and stores
-// nothing more.
-func (s *Store) Leave() error {
+// DiscardAndClose closes the store after the user has saved or discarded everything. It deletes this program's files
+// and stores nothing more.
+func (s *Store) DiscardAndClose() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -183,9 +183,9 @@ type Draft struct {
 	file string
 }
 
-// Lost returns the drafts of an application that crashed programs left behind, the newest first. Texts that equal the
-// current text of their file are left out. A draft that cannot be read is reported as an error and is not deleted.
-func (s *Store) Lost(ws *workspace.Workspace) ([]Draft, error) {
+// LostDrafts returns the drafts of an application that crashed programs left behind, the newest first. Texts that equal
+// the current text of their file are left out. A draft that cannot be read is reported as an error and is not deleted.
+func (s *Store) LostDrafts(ws *workspace.Workspace) ([]Draft, error) {
 	files, err := filepath.Glob(filepath.Join(s.dir, hashDir(ws.Dir())+".*"+draftSuffix))
 	if err != nil {
 		return nil, i18n.Errorf("look for unsaved text: %w", err)
@@ -242,10 +242,10 @@ func readDraft(file string) (Draft, error) {
 	return d, nil
 }
 
-// Back returns the change that restores a draft by merging it into the current texts, and the texts that the change
-// refers to. Changes that were made since the crash are kept. Where both changed the same lines, both versions are
-// inserted between conflict markers, and conflicts counts these places.
-func (d Draft) Back(ws *workspace.Workspace) (c source.Change, texts map[string]string, conflicts int) {
+// RestoreChange returns the change that restores a draft by merging it into the current texts, and the texts that the
+// change refers to. Changes that were made since the crash are kept. Where both changed the same lines, both versions
+// are inserted between conflict markers, and conflicts counts these places.
+func (d Draft) RestoreChange(ws *workspace.Workspace) (c source.Change, texts map[string]string, conflicts int) {
 	texts = map[string]string{}
 	c.Moves = d.Moves
 	for _, u := range d.Texts {

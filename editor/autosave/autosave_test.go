@@ -39,7 +39,7 @@ func TestBack(t *testing.T) {
 			},
 		}
 
-		change, texts, conflicts := d.Back(ws)
+		change, texts, conflicts := d.RestoreChange(ws)
 		got := map[string]string{}
 		for name, text := range texts {
 			var edits []source.Edit
@@ -76,7 +76,7 @@ func application(t *testing.T) *workspace.Workspace {
 
 func lost(t *testing.T, s *Store, ws *workspace.Workspace) []Draft {
 	t.Helper()
-	found, err := s.Lost(ws)
+	found, err := s.LostDrafts(ws)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +100,7 @@ func TestNoLoss(t *testing.T) {
 	second := shelf(dir)
 
 	ws.Edit("main.graph", "VM {\n\tinstaller: target;\n}\n")
-	if err := first.Keep(ws); err != nil {
+	if err := first.SaveDraft(ws); err != nil {
 		t.Fatal(err)
 	}
 
@@ -130,7 +130,7 @@ func TestLostAndFound(t *testing.T) {
 
 	ws.Edit("main.graph", "VM {\n\tinstaller: target;\n}\n")
 	ws.Edit("new.instances", "\xff # no text for most\n")
-	if err := first.Keep(ws); err != nil {
+	if err := first.SaveDraft(ws); err != nil {
 		t.Fatal(err)
 	}
 
@@ -167,7 +167,7 @@ func TestNothingStaysAfterACleanEnd(t *testing.T) {
 	s := shelf(dir)
 	keep := func() {
 		t.Helper()
-		if err := s.Keep(ws); err != nil {
+		if err := s.SaveDraft(ws); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -190,7 +190,7 @@ func TestNothingStaysAfterACleanEnd(t *testing.T) {
 
 	ws.Edit("main.graph", "# typed on\n")
 	keep()
-	if err := s.Leave(); err != nil {
+	if err := s.DiscardAndClose(); err != nil {
 		t.Fatal(err)
 	}
 
@@ -208,7 +208,7 @@ func TestDamagedDraft(t *testing.T) {
 	second := shelf(dir)
 
 	ws.Edit("main.graph", "# typed\n")
-	if err := first.Keep(ws); err != nil {
+	if err := first.SaveDraft(ws); err != nil {
 		t.Fatal(err)
 	}
 
@@ -224,7 +224,7 @@ func TestDamagedDraft(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if _, err := second.Lost(ws); err == nil || !strings.Contains(err.Error(), files[0]) {
+	if _, err := second.LostDrafts(ws); err == nil || !strings.Contains(err.Error(), files[0]) {
 		t.Errorf("told %v", err)
 	}
 

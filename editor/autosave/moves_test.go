@@ -33,7 +33,7 @@ func TestMovesAreLostAndFound(t *testing.T) {
 	}
 	first := shelf(dir)
 	second := shelf(dir)
-	if err := first.Keep(ws); err != nil {
+	if err := first.SaveDraft(ws); err != nil {
 		t.Fatal(err)
 	}
 	first.die()
@@ -46,7 +46,7 @@ func TestMovesAreLostAndFound(t *testing.T) {
 	if len(found) != 1 {
 		t.Fatalf("found %+v", found)
 	}
-	back, _, conflicts := found[0].Back(next)
+	back, _, conflicts := found[0].RestoreChange(next)
 	if _, err := next.Apply(back); err != nil || conflicts > 0 {
 		t.Fatalf("%+v: %v, %d conflicts", back, err, conflicts)
 	}

@@ -130,9 +130,9 @@ func compareUses(a, b Use) int {
 	)
 }
 
-// Apart returns the declarations outside of graph and instances files: commands, rules, events, targets, external
-// names, in the order of the files.
-func Apart(snap langquery.Snapshot) []Use {
+// NonModelDeclarations returns the declarations outside of graph and instances files: commands, rules, events, targets,
+// external names, in the order of the files.
+func NonModelDeclarations(snap langquery.Snapshot) []Use {
 	if snap.Result == nil || snap.Result.App == nil {
 		return nil
 	}

@@ -68,9 +68,9 @@ func renameTargetInEnvironments(fsys fs.FS, from, to string) (edits []source.Edi
 	return edits
 }
 
-// Unwritable returns the first character of a file name that other files could not write in a reference to the file. It
-// returns "" if there is none, or if other files do not refer to files of this kind.
-func Unwritable(file string) string {
+// UnwritableChar returns the first character of a file name that other files could not write in a reference to the
+// file. It returns "" if there is none, or if other files do not refer to files of this kind.
+func UnwritableChar(file string) string {
 	referred := []string{".graph", ".instances", commandExt, ruleExt}
 	if !slices.Contains(referred, strings.ToLower(path.Ext(file))) && !config.IsEnvironmental(file) {
 		return ""
@@ -169,7 +169,7 @@ func newRecipeFile(r *load.Result, name string) (source.File, bool) {
 func firstParameterlessCommand(r *load.Result) string {
 	var files []*command.File
 	for _, s := range r.App.Scripts {
-		if strings.HasPrefix(s.Name, "commands/") && path.Ext(s.Name) == commandExt && Unwritable(s.Name) == "" {
+		if strings.HasPrefix(s.Name, "commands/") && path.Ext(s.Name) == commandExt && UnwritableChar(s.Name) == "" {
 			files = append(files, command.Parse(s.Name, stem(s.Name), s.Text))
 		}
 	}

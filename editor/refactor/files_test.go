@@ -59,7 +59,7 @@ func TestEveryAcceptedNameGivesAValidExample(t *testing.T) {
 			files["graph/Host/README.md"] = "# Host\n"
 			for kind := range strings.FieldsSeq(kinds) {
 				file := strings.Replace(kind, "*", name, 1)
-				if refactor.Unwritable(file) == "" {
+				if refactor.UnwritableChar(file) == "" {
 					files[file] = refactor.NewFile(snapshotOf(files, load.Options{}).Result, file).Text
 				} else if i < len(usual) {
 					t.Errorf("%s is refused", file)

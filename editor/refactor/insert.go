@@ -177,7 +177,7 @@ func (sel selection) addChildActions(t *model.Component) (list []Action) {
 		return nil
 	}
 
-	guests := Guests(sel.graph, t)
+	guests := PossibleChildren(sel.graph, t)
 	for _, near := range []bool{true, false} {
 		for _, child := range guests {
 			if len(list) == maxSimilarFixes {

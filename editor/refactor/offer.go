@@ -15,9 +15,9 @@ func Taken(r *load.Result, parent, name string) bool {
 	return checkInstanceName(r, parent, name) != nil
 }
 
-// Guests returns the components that can become children of t, in declaration order. They must already run on other
-// components, so that no instance loses its place, and must not be able to contain t themselves.
-func Guests(g *model.Graph, t *model.Component) (list []*model.Component) {
+// PossibleChildren returns the components that can become children of t, in declaration order. They must already run on
+// other components, so that no instance loses its place, and must not be able to contain t themselves.
+func PossibleChildren(g *model.Graph, t *model.Component) (list []*model.Component) {
 	holders := ancestorsOf(g, t)
 	for _, child := range g.Components() {
 		if !holders[child] && model.IsTypeName(child.Name) && !g.IsRoot(child) && !g.MayContain(t, child) {
@@ -102,8 +102,9 @@ func Enlist(r *load.Result, component, list, entry string) ([]source.Edit, error
 	return b.addListEntry(list, entry), nil
 }
 
-// Loosen returns the edits that make a component's imports of a prefix optional, including inherited imports.
-func Loosen(r *load.Result, component, prefix string) ([]source.Edit, error) {
+// MakeImportsOptional returns the edits that make a component's imports of a prefix optional, including inherited
+// imports.
+func MakeImportsOptional(r *load.Result, component, prefix string) ([]source.Edit, error) {
 	edits := optionalImportEdits(r.App.Graph, component, prefix)
 	if len(edits) == 0 {
 		return nil, i18n.Errorf("make the import of %s by %s optional: no file has such an import", prefix, component)

@@ -70,7 +70,7 @@ func TestWhatIsOfferedCanBeEnlisted(t *testing.T) {
 				}
 			}
 
-			for _, guest := range refactor.Guests(before.App.Graph, c) {
+			for _, guest := range refactor.PossibleChildren(before.App.Graph, c) {
 				offered++
 				if g, after := enlist(c, "children", guest.Name); !g.MayContain(after, g.Component(guest.Name)) {
 					t.Errorf("%s: %s does not run on %s", name, guest.Name, c.Name)

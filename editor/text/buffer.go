@@ -243,9 +243,11 @@ func (b *Buffer) Apply(edits []source.Edit) bool {
 	return b.commitAndShiftCursors(c)
 }
 
-// Become replaces the text by s as one undo step. It changes only the lines that differ, so the cursors keep their
+// ReplaceText replaces the text by s as one undo step. It changes only the lines that differ, so the cursors keep their
 // places.
-func (b *Buffer) Become(s string) bool { return b.commitAndShiftCursors(Difference(b.String(), s)) }
+func (b *Buffer) ReplaceText(s string) bool {
+	return b.commitAndShiftCursors(Difference(b.String(), s))
+}
 
 // Undo undoes the last step. It returns false if there is none.
 func (b *Buffer) Undo() bool { return b.repeatToStepBoundary(b.undo) }
@@ -308,8 +310,9 @@ func (b *Buffer) Revisions() []Revision {
 	return all
 }
 
-// Past returns the text of a revision without changing the buffer. It returns false if there is no such revision.
-func (b *Buffer) Past(id int) (Text, bool) {
+// TextAtRevision returns the text of a revision without changing the buffer. It returns false if there is no such
+// revision.
+func (b *Buffer) TextAtRevision(id int) (Text, bool) {
 	if id < 0 || id >= len(b.history.revisions) {
 		return Text{}, false
 	}

@@ -97,8 +97,8 @@ func (b *Buffer) addCursorNear(c Cursor, direction int) bool {
 	return true
 }
 
-// Single removes all cursors but the first. It returns false if there was only one.
-func (b *Buffer) Single() bool {
+// KeepFirstCursor removes all cursors but the first. It returns false if there was only one.
+func (b *Buffer) KeepFirstCursor() bool {
 	many := len(b.cursors) > 1
 	b.SetCursors(b.cursors[0])
 	return many

@@ -157,7 +157,7 @@ func FuzzBuffer(f *testing.F) {
 
 		for _, r := range b.Revisions() {
 			now := b.String()
-			past, ok := b.Past(r.ID)
+			past, ok := b.TextAtRevision(r.ID)
 			if was, seen := states[r.ID]; !ok || (seen && was != past.String()) || b.String() != now {
 				t.Fatalf("state %d is %q, was %q", r.ID, past.String(), was)
 			}
@@ -215,7 +215,7 @@ func act(b *Buffer, s *script) {
 		func() { b.Undo() },
 		func() { b.Redo() },
 		func() { b.ReplaceAll(Query{Text: pieces[1+s.next(8)]}, pieces[s.next(8)]) },
-		func() { b.Become(pieces[s.next(len(pieces)-1)] + b.Text().Line(s.next(9))) },
+		func() { b.ReplaceText(pieces[s.next(len(pieces)-1)] + b.Text().Line(s.next(9))) },
 		func() { b.GoTo(s.next(len(b.history.revisions))) },
 		func() { b.Join(s.next(len(b.history.revisions))) },
 		func() {
@@ -233,7 +233,7 @@ func act(b *Buffer, s *script) {
 		func() { b.AddAll() },
 		func() { b.AddAbove() },
 		func() { b.AddBelow() },
-		func() { b.Single() },
+		func() { b.KeepFirstCursor() },
 		func() { b.MoveLines(s.next(20)-10, extend()) },
 	}
 

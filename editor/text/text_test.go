@@ -161,7 +161,7 @@ func TestActs(t *testing.T) {
 				{Place: source.Place{Span: source.Span{End: 1}}, With: "AA"},
 			})
 		}, "AAb|cD"},
-		{"become", "one\ntw|o\nthree\n", func(b *Buffer) { b.Become("zero\none\ntwo\n") }, "zero\none\ntw|o\n"},
+		{"become", "one\ntw|o\nthree\n", func(b *Buffer) { b.ReplaceText("zero\none\ntwo\n") }, "zero\none\ntw|o\n"},
 		{"replace all", "a|bAb", func(b *Buffer) { b.ReplaceAll(Query{Text: "B"}, "xx") }, "a|xxAxx"},
 		{"replace the selection", "a^b|", func(b *Buffer) { b.ReplaceSelection(Query{Text: "B"}, "x") }, "ax|"},
 		{
@@ -195,7 +195,7 @@ func TestActs(t *testing.T) {
 			b.AddAbove()
 			b.AddBelow()
 		}, "a|"},
-		{"one cursor again", "a|b|", func(b *Buffer) { b.Single() }, "a|b"},
+		{"one cursor again", "a|b|", func(b *Buffer) { b.KeepFirstCursor() }, "a|b"},
 		{"replace no match", "a^b|", func(b *Buffer) { b.ReplaceSelection(Query{Text: "B", Case: true}, "x") }, "a^b|"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -63,7 +63,7 @@ func (k *Keys) executeOnSelection(b *text.Buffer, c command) {
 		for range c.repeatCount() {
 			b.Undo()
 		}
-		k.Calm(b)
+		k.ClearSelection(b)
 	case !selecting && slices.Contains([]string{"i", "a", "I", "A", "o", "O"}, c.action):
 		k.enterInsertMode(b, c.action)
 	default:

@@ -43,7 +43,7 @@ func (k *Keys) moveCursors(b *text.Buffer, c command) {
 	cursors := b.Cursors()
 	txt := newMotionText(b)
 	for i, cursor := range cursors {
-		at := k.On(txt.Text, cursor)
+		at := k.CharOffset(txt.Text, cursor)
 
 		if len(c.action) == 2 && c.action != "gg" {
 			if s, linewise, ok := txt.textObject(at, c.action); ok && s.Len() > 0 {
@@ -111,7 +111,7 @@ func (k *Keys) moveVertically(b *text.Buffer, c command) {
 	on := make([]text.Cursor, len(before))
 	for i, cursor := range before {
 		on[i] = cursor
-		on[i].Head = k.On(txt.Text, cursor)
+		on[i].Head = k.CharOffset(txt.Text, cursor)
 		on[i].Anchor = on[i].Head
 	}
 
@@ -156,7 +156,7 @@ func (k *Keys) toggleVisual(b *text.Buffer, mode Mode) {
 	txt := newMotionText(b)
 	for i, c := range cursors {
 		from := c.Anchor
-		to := k.On(txt.Text, c)
+		to := k.CharOffset(txt.Text, c)
 
 		if c.Head < c.Anchor {
 			from = txt.Prev(from)

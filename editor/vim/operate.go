@@ -10,7 +10,7 @@ import (
 // operatorSpan returns the text that an operator applies to at a cursor. linewise is true if it consists of whole
 // lines.
 func (k *Keys) operatorSpan(txt motionText, cursor text.Cursor, c command) (s source.Span, linewise, ok bool) {
-	at := k.On(txt.Text, cursor)
+	at := k.CharOffset(txt.Text, cursor)
 	switch {
 	case c.action == actSelection:
 		return cursor.Span(), k.mode == Lines, true

@@ -125,7 +125,7 @@ func (k *Keys) isSelecting() bool { return k.mode == Visual || k.mode == Lines }
 func (k *Keys) leaveInsertMode() {
 	s := k.session
 	b := s.buf
-	k.Follow(b)
+	k.SyncWithBuffer(b)
 	if head := b.Cursor().Head; s.repeatable && head > k.session.typedFrom {
 		k.lastTyped = newMotionText(b).s[k.session.typedFrom:head]
 		b.Insert(repeatCapped(k.lastTyped, k.lastChange.insertCount()-1))
@@ -150,9 +150,9 @@ func (k *Keys) returnToNormalMode(b *text.Buffer) {
 	k.clampCursors(b)
 }
 
-// Follow updates the state to match the buffer. Callers must call it after other code has changed the text or its
-// cursors.
-func (k *Keys) Follow(b *text.Buffer) {
+// SyncWithBuffer updates the state to match the buffer. Callers must call it after other code has changed the text or
+// its cursors.
+func (k *Keys) SyncWithBuffer(b *text.Buffer) {
 	s := &k.session
 	switch head := b.Cursor().Head; {
 	case k.mode != Insert:
@@ -189,9 +189,9 @@ func (k *Keys) adoptSelection(b *text.Buffer) {
 	k.clampCursors(b)
 }
 
-// Calm removes the selection, puts the cursor at its start and returns to normal mode. Callers use it after an undo or
-// a search.
-func (k *Keys) Calm(b *text.Buffer) {
+// ClearSelection removes the selection, puts the cursor at its start and returns to normal mode. Callers use it after
+// an undo or a search.
+func (k *Keys) ClearSelection(b *text.Buffer) {
 	cursors := b.Cursors()
 	for i, c := range cursors {
 		cursors[i] = text.At(c.Span().Start)
@@ -225,8 +225,9 @@ func (k *Keys) clampCursors(b *text.Buffer) {
 	}
 }
 
-// On returns the offset of the character under a cursor. For a forward selection this is the last selected character.
-func (k *Keys) On(t text.Text, c text.Cursor) int {
+// CharOffset returns the offset of the character under a cursor. For a forward selection this is the last selected
+// character.
+func (k *Keys) CharOffset(t text.Text, c text.Cursor) int {
 	if k.isSelecting() && c.Head > c.Anchor {
 		return t.Prev(c.Head)
 	}
@@ -237,7 +238,7 @@ func (k *Keys) On(t text.Text, c text.Cursor) int {
 func (k *Keys) endSelection(b *text.Buffer) {
 	cursors := b.Cursors()
 	for i, c := range cursors {
-		cursors[i] = text.At(k.On(b.Text(), c))
+		cursors[i] = text.At(k.CharOffset(b.Text(), c))
 	}
 
 	k.mode = Normal

@@ -67,7 +67,7 @@ func press(k *Keys, b *text.Buffer, keys string) {
 			continue
 		}
 
-		k.Follow(b)
+		k.SyncWithBuffer(b)
 	}
 }
 
@@ -273,20 +273,20 @@ func TestOthersInterfere(t *testing.T) {
 	b := sheet("one |two")
 	press(&k, b, "vi")
 	b.SetCursors(text.At(0))
-	k.Follow(b)
+	k.SyncWithBuffer(b)
 	if k.Mode() != Normal || k.Pending() != "" {
 		t.Errorf("%v, %q waits", k.Mode(), k.Pending())
 	}
 
 	press(&k, b, "ix")
 	other := sheet("|other")
-	k.Follow(other)
+	k.SyncWithBuffer(other)
 	if k.Mode() != Normal || shown(b) != "|xone two" {
 		t.Errorf("%v in another text, here %q", k.Mode(), shown(b))
 	}
 
 	b.Undo()
-	k.Calm(b)
+	k.ClearSelection(b)
 	press(&k, b, "w.")
 	if got := shown(b); got != "one |xtwo" {
 		t.Errorf("again: %q", got)

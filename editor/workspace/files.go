@@ -21,8 +21,8 @@ import (
 // Unlike Apply, the methods Create, Rename, Settle and Delete change the disk immediately. They save no text that the
 // user typed.
 
-// Free returns an error if a new file or folder cannot have the name.
-func (s *Snapshot) Free(name string) error {
+// CheckNewName returns an error if a new file or folder cannot have the name.
+func (s *Snapshot) CheckNewName(name string) error {
 	v := s.FS.(view)
 	if err := v.checkLocation(name); err != nil {
 		return err
@@ -69,8 +69,8 @@ func (s *Snapshot) OwnFirst(files []string) []string {
 // errUnsavedMoves refuses a change on the disk, because the files there do not have the names that the user sees.
 var errUnsavedMoves = i18n.Errorf("save all first (^K s): a rename or a deletion is not saved yet")
 
-// Settled returns an error if a rename or a deletion is not saved yet.
-func (w *Workspace) Settled() error {
+// CheckNoUnsavedMoves returns an error if a rename or a deletion is not saved yet.
+func (w *Workspace) CheckNoUnsavedMoves() error {
 	if len(w.Moves()) > 0 {
 		return errUnsavedMoves
 	}
@@ -82,7 +82,7 @@ func (w *Workspace) changeDisk(change func(*Snapshot) error, texts func(map[stri
 	w.ioMu.Lock()
 	defer w.ioMu.Unlock()
 
-	err := w.Settled()
+	err := w.CheckNoUnsavedMoves()
 	if err == nil {
 		err = change(w.Snapshot())
 	}
@@ -117,7 +117,7 @@ func (w *Workspace) Create(f source.File) (*Snapshot, error) {
 	}
 
 	snap, err := w.changeDisk(func(s *Snapshot) error {
-		if err := s.Free(f.Name); err != nil {
+		if err := s.CheckNewName(f.Name); err != nil {
 			return err
 		}
 		return file.create(w)
@@ -134,7 +134,7 @@ func (w *Workspace) Create(f source.File) (*Snapshot, error) {
 func (w *Workspace) Rename(m source.Move) (*Snapshot, error) {
 	moves := []source.Move{m}
 	snap, err := w.changeDisk(func(s *Snapshot) error {
-		err := cmp.Or(s.checkChangeable(m.From), s.Free(m.To))
+		err := cmp.Or(s.checkChangeable(m.From), s.CheckNewName(m.To))
 		if err == nil && strings.HasPrefix(m.To, m.From+"/") {
 			err = i18n.Errorf("a folder cannot move into itself")
 		}
@@ -160,9 +160,9 @@ func (w *Workspace) Rename(m source.Move) (*Snapshot, error) {
 	return snap, err
 }
 
-// Settle saves the action that changed a file, without the text that was already unsaved before that action. It makes
-// the moves, and writes to each file of the action what adapt returns for its saved text. The rest stays unsaved.
-func (w *Workspace) Settle(file string, adapt func(name, saved string) string) error {
+// SaveAction saves the action that changed a file, without the text that was already unsaved before that action. It
+// makes the moves, and writes to each file of the action what adapt returns for its saved text. The rest stays unsaved.
+func (w *Workspace) SaveAction(file string, adapt func(name, saved string) string) error {
 	w.ioMu.Lock()
 	defer w.ioMu.Unlock()
 

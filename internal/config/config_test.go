@@ -294,7 +294,7 @@ func TestValuesThatAreUnderstood(t *testing.T) {
 				t.Errorf("%s: got %q, %v, %v", c.line, e.Target[key], err, found)
 			}
 
-			if err := e.Hand(dir, func(string, map[string]string) error { return nil }); err != nil {
+			if err := e.WriteForRemoteManager(dir, func(string, map[string]string) error { return nil }); err != nil {
 				t.Error(err)
 			}
 		}
@@ -511,7 +511,7 @@ func TestOpenNeedsOnlyTheManager(t *testing.T) {
 		if (err == nil) != opens {
 			t.Errorf("%s: %v", line, err)
 		}
-		if opens && e.Hand(dir, func(string, map[string]string) error { return nil }) == nil {
+		if opens && e.WriteForRemoteManager(dir, func(string, map[string]string) error { return nil }) == nil {
 			t.Errorf("%s is handed to another manager", line)
 		}
 	}

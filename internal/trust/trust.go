@@ -77,7 +77,7 @@ func (n *Needed) Words() i18n.Text {
 // Store stores permissions, in one file for each folder. If Dir is empty, it allows nothing.
 type Store struct {
 	Dir string
-	// Environment is the environment whose permissions from AllowThere also apply.
+	// Environment is the environment whose permissions from AllowInEnvironment also apply.
 	Environment string
 }
 
@@ -119,17 +119,18 @@ func (s Store) Missing(folder string, uses []Use) ([]Use, error) {
 // Allowed returns the hashes of the lines that are allowed for a folder, either in general or in the environment.
 func (s Store) Allowed(folder string) ([]string, error) {
 	lines, err := s.Lines(folder)
-	there, failed := s.Lines(s.There(folder))
+	there, failed := s.Lines(s.EnvironmentKey(folder))
 	return append(lines, there...), errors.Join(err, failed)
 }
 
-// There returns the name under which AllowThere stores the permissions of a folder for the environment.
-func (s Store) There(folder string) string { return folder + " --at " + s.Environment }
+// EnvironmentKey returns the name under which AllowInEnvironment stores the permissions of a folder for the
+// environment.
+func (s Store) EnvironmentKey(folder string) string { return folder + " --at " + s.Environment }
 
-// AllowThere allows more uses for a folder, only in the environment. Earlier permissions stay, because the running
-// release may need them.
-func (s Store) AllowThere(folder string, uses []Use, now time.Time) error {
-	lines, err := s.Lines(s.There(folder))
+// AllowInEnvironment allows more uses for a folder, only in the environment. Earlier permissions stay, because the
+// running release may need them.
+func (s Store) AllowInEnvironment(folder string, uses []Use, now time.Time) error {
+	lines, err := s.Lines(s.EnvironmentKey(folder))
 	if err != nil {
 		return err
 	}
@@ -138,11 +139,11 @@ func (s Store) AllowThere(folder string, uses []Use, now time.Time) error {
 		lines = append(lines, sha256Hex(u.Line))
 	}
 
-	return s.AllowLines(s.There(folder), lines, now)
+	return s.AllowLines(s.EnvironmentKey(folder), lines, now)
 }
 
-// RemoveThere is like Remove, for the permissions from AllowThere.
-func (s Store) RemoveThere(folder string) error { return s.Remove(s.There(folder)) }
+// RemoveInEnvironment is like Remove, for the permissions from AllowInEnvironment.
+func (s Store) RemoveInEnvironment(folder string) error { return s.Remove(s.EnvironmentKey(folder)) }
 
 // Allow allows exactly these uses for a folder. It replaces earlier permissions.
 func (s Store) Allow(folder string, uses []Use, now time.Time) error {

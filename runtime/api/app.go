@@ -54,7 +54,7 @@ func (a App) All(state lifecycle.State) bool {
 // machines are marked Unknown.
 func (a App) Stored() App {
 	a.Statuses = slices.Clone(a.Statuses)
-	a.Barrier = barrier.Because(barrier.Unheard, "")
+	a.Barrier = barrier.ResultFor(barrier.Unheard, "")
 
 	exists := map[string]bool{} // whether the machine of an instance exists, by path
 	for i := range a.Statuses {

@@ -74,9 +74,9 @@ func (b *Barrier) Clone() Barrier {
 	return c
 }
 
-// Changed records that an agent has reported a change, which invalidates its last answer. An open question stays open,
-// because its answer follows that report and therefore counts.
-func (b *Barrier) Changed(a Agent) {
+// RecordChange records that an agent has reported a change, which invalidates its last answer. An open question stays
+// open, because its answer follows that report and therefore counts.
+func (b *Barrier) RecordChange(a Agent) {
 	if m := b.members[a]; m.match != 0 {
 		m.match = 0
 		m.misses = 0
@@ -110,29 +110,30 @@ func (b *Barrier) Advance(t Topic) {
 	}
 }
 
-// Heard reports whether the exports of an agent are known.
-func (b *Barrier) Heard(a Agent) bool { return b.members[a].match != 0 }
+// HasAnswered reports whether the exports of an agent are known.
+func (b *Barrier) HasAnswered(a Agent) bool { return b.members[a].match != 0 }
 
-// Current reports whether an agent has answered for all known exports that it imports.
-func (b *Barrier) Current(a Agent) bool {
+// IsUpToDate reports whether an agent has answered for all known exports that it imports.
+func (b *Barrier) IsUpToDate(a Agent) bool {
 	m := b.members[a]
 	return m.match != 0 && !slices.ContainsFunc(m.topics, func(t Topic) bool { return b.changedAt[t] > m.match })
 }
 
-// Lacks reports whether the barrier has given up asking an agent, because an export does not reach that agent.
-func (b *Barrier) Lacks(a Agent) bool { return b.members[a].misses >= maxMisses }
+// LacksExport reports whether the barrier has given up asking an agent, because an export does not reach that agent.
+func (b *Barrier) LacksExport(a Agent) bool { return b.members[a].misses >= maxMisses }
 
 // Question returns the id of the open question to an agent, or "" if there is none.
 func (b *Barrier) Question(a Agent) string { return b.members[a].question }
 
-// Open returns the agent that has yet to answer the question with an id, and reports whether that question is open.
-func (b *Barrier) Open(id string) (a Agent, open bool) {
+// OpenQuestion returns the agent that has yet to answer the question with an id, and reports whether that question is
+// open.
+func (b *Barrier) OpenQuestion(id string) (a Agent, open bool) {
 	a, open = b.openQuestions[id]
 	return a, open
 }
 
-// LastOpen is like Open, for the latest question.
-func (b *Barrier) LastOpen() (Agent, bool) { return b.Open(b.lastQuestion) }
+// LastOpenQuestion is like Open, for the latest question.
+func (b *Barrier) LastOpenQuestion() (Agent, bool) { return b.OpenQuestion(b.lastQuestion) }
 
 // Versions returns the known versions of some topics. It only includes the exporters that are reachable, and so can
 // still repeat them.

@@ -33,7 +33,7 @@ func TestAnswerCountsForTheVersionsOfItsQuestion(t *testing.T) {
 		"a newer version":       {func(b *Barrier) { publish(b, 2) }, false},
 		"a withdrawal":          {func(b *Barrier) { b.Advance(ofDB[0]) }, false},
 		"another topic":         {func(b *Barrier) { b.Advance(Topic{App: "app", Prefix: "Cache"}) }, true},
-		"a report of the agent": {func(b *Barrier) { b.Changed(web) }, true},
+		"a report of the agent": {func(b *Barrier) { b.RecordChange(web) }, true},
 		"a new process":         {func(b *Barrier) { b.Reset(web) }, false},
 	} {
 		var first, b Barrier
@@ -47,12 +47,12 @@ func TestAnswerCountsForTheVersionsOfItsQuestion(t *testing.T) {
 		}
 
 		b.Answer(&message.ImportsSynced{Request: "web"})
-		if b.Current(web) != c.current {
+		if b.IsUpToDate(web) != c.current {
 			t.Errorf("after %s: current is %v", name, !c.current)
 		}
 
-		b.Changed(web)
-		if b.Current(web) {
+		b.RecordChange(web)
+		if b.IsUpToDate(web) {
 			t.Errorf("after %s: a later report does not count", name)
 		}
 	}
@@ -77,8 +77,8 @@ func TestMissingVersionIsNotAskedForEver(t *testing.T) {
 	for try := 1; try <= maxMisses; try++ {
 		b.Ask(web, fmt.Sprint(try), ofDB)
 		b.Answer(&message.ImportsSynced{Request: fmt.Sprint(try), Missing: []string{"/db/it"}})
-		if last := try == maxMisses; b.Current(web) != last || b.Lacks(web) != last {
-			t.Errorf("try %d: current %v, lacks %v", try, b.Current(web), b.Lacks(web))
+		if last := try == maxMisses; b.IsUpToDate(web) != last || b.LacksExport(web) != last {
+			t.Errorf("try %d: current %v, lacks %v", try, b.IsUpToDate(web), b.LacksExport(web))
 		}
 	}
 }
@@ -114,7 +114,7 @@ func TestJudge(t *testing.T) {
 			}, Failed, UpdateFailed,
 		},
 	} {
-		got := Judge(slices.Values(c.list), func() time.Time { return now.Add(-time.Minute) })
+		got := Evaluate(slices.Values(c.list), func() time.Time { return now.Add(-time.Minute) })
 		if got.State != c.state || got.Cause != c.cause {
 			t.Errorf("%s: %+v", name, got)
 		}

@@ -55,8 +55,8 @@ type Result struct {
 	Path  string `json:"path,omitempty"`
 }
 
-// Because returns the result for a cause at the instance at path. The empty cause means Settled.
-func Because(c Cause, path string) Result {
+// ResultFor returns the result for a cause at the instance at path. The empty cause means Settled.
+func ResultFor(c Cause, path string) Result {
 	switch {
 	case c == "":
 		return Result{State: Settled}
@@ -88,9 +88,9 @@ type Instance struct {
 	Image, Lacks, Outdated bool
 }
 
-// Judge returns the result for an application with these instances. lastStart returns the last time at which one of the
-// instances became started.
-func Judge(instances iter.Seq[Instance], lastStart func() time.Time) Result {
+// Evaluate returns the result for an application with these instances. lastStart returns the last time at which one of
+// the instances became started.
+func Evaluate(instances iter.Seq[Instance], lastStart func() time.Time) Result {
 	var cause Cause
 	var path string
 	for i := range instances {
@@ -104,7 +104,7 @@ func Judge(instances iter.Seq[Instance], lastStart func() time.Time) Result {
 		}
 	}
 
-	return Because(cause, path)
+	return ResultFor(cause, path)
 }
 
 // unsettledCause returns why the instance has not settled, or "" if it has.

@@ -65,7 +65,7 @@ func (j *job) run(ctx context.Context) (id string, err error) {
 			return "", err
 		}
 
-		j.Text = dockerfile.Renamed(j.Text, j.Args, func(name string) string {
+		j.Text = dockerfile.RenameImages(j.Text, j.Args, func(name string) string {
 			return j.pinnedTagFor(name, j.dependencies)
 		})
 	}

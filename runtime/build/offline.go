@@ -66,9 +66,9 @@ func (j *job) imagesToPull(steps *dockerfile.Steps) []dockerfile.Base {
 	return list
 }
 
-// Lacks returns the images and the Dockerfile lines for which Run may need a network. It changes nothing. It ignores
-// the cache of the builder, because that cache cannot be queried.
-func Lacks(ctx context.Context, e Engine, q Request) (list []string, err error) {
+// MissingOffline returns the images and the Dockerfile lines for which Run may need a network. It changes nothing. It
+// ignores the cache of the builder, because that cache cannot be queried.
+func MissingOffline(ctx context.Context, e Engine, q Request) (list []string, err error) {
 	p, err := loadImages(q)
 	if err != nil {
 		return nil, err

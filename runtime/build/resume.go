@@ -234,7 +234,7 @@ func (j *job) rewriteForKits(ctx context.Context, steps *dockerfile.Steps) docke
 	}
 
 	if needed {
-		r.Text = dockerfile.Renamed(r.Text, j.Args, func(image string) string { return others[image] })
+		r.Text = dockerfile.RenameImages(r.Text, j.Args, func(image string) string { return others[image] })
 	}
 
 	return r

@@ -356,9 +356,9 @@ func (c *component) readWatchRules() {
 // environment can have this name.
 const labCompilerEnvironment = "compiler of the lab"
 
-// Stage builds an earlier stage of a component's Dockerfile, and returns the ID of its image. Only the most recent such
-// image is kept.
-func Stage(ctx context.Context, e Engine, q Request, component, stage string) (string, error) {
+// BuildStage builds an earlier stage of a component's Dockerfile, and returns the ID of its image. Only the most recent
+// such image is kept.
+func BuildStage(ctx context.Context, e Engine, q Request, component, stage string) (string, error) {
 	p, err := loadProject(q)
 	if err != nil {
 		return "", err

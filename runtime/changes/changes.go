@@ -137,8 +137,8 @@ func addHunks(d *api.FileDiff, unified string, old, next []string) {
 	d.Hunks = out.String()
 }
 
-// WithoutLines removes the hunks from the list in place, for a user who is not allowed to read files.
-func WithoutLines(list []api.FileDiff) {
+// RemoveHunks removes the hunks from the list in place, for a user who is not allowed to read files.
+func RemoveHunks(list []api.FileDiff) {
 	for i := range list {
 		if list[i].Hunks != "" {
 			list[i].Hunks = ""

@@ -215,7 +215,7 @@ func (s *Running) addCredentials(m *backup.Manifest) error {
 		a.Trust, err = s.opt.Trust.Lines(s.Source)
 	}
 	if err == nil {
-		a.EnvironmentTrust, err = s.opt.Trust.Lines(s.opt.Trust.There(s.Source))
+		a.EnvironmentTrust, err = s.opt.Trust.Lines(s.opt.Trust.EnvironmentKey(s.Source))
 	}
 	if err == nil && s.Environment != "" {
 		a.TargetTrust, err = s.opt.Trust.Lines(In(s.Source, s.Environment))

@@ -254,11 +254,11 @@ func lockFolder(ctx context.Context, o Options, name, source string) (f Handle, 
 // removeUnstarted removes a deployment whose broker never ran. The caller holds its lock.
 func (h Handle) removeUnstarted(ctx context.Context) error {
 	if h.Platform().FindEngine != nil && h.Engine == "" { // No engine was found, so only the folder exists.
-		return removal.Folder(h.Dir)
+		return removal.RemoveFolder(h.Dir)
 	}
 	// This deployment has created no machines, so any that exist belong to a deployment whose folder was deleted.
 	if h.hasMachines(ctx) {
-		return removal.Folder(h.Dir)
+		return removal.RemoveFolder(h.Dir)
 	}
 
 	return h.remains().Remove(ctx, func(i18n.Text) {})

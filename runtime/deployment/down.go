@@ -86,7 +86,7 @@ func (s *Running) leaveKeepingLock(ctx context.Context) error {
 func (h Host) Down(
 	ctx context.Context, reference string, log *slog.Logger, progress removal.Progress, lost ...string,
 ) (Handle, error) {
-	if err := removal.Leftovers(h.Root); err != nil {
+	if err := removal.RemoveLeftovers(h.Root); err != nil {
 		return Handle{}, err
 	}
 

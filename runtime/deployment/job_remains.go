@@ -22,7 +22,7 @@ func isJobRemains(app api.App, path string) bool {
 	}
 
 	ended := st.State == lifecycle.DeployedStarted || st.State == lifecycle.DeployedStopped ||
-		manager.Broken(st.State, st.Failure)
+		manager.IsBroken(st.State, st.Failure)
 	return ended && !mayHaveUndeployRecipe(app, instance.Component)
 }
 

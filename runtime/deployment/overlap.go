@@ -168,7 +168,7 @@ func (p *planner) planOverlaps(
 
 		facts := serviceFacts{machine: path, component: st.Component, isProgram: c.files.IsProgram(st.Component)}
 		facts.surgeRequested = !files.Live &&
-			plan.AsksForCopies(wantedState(c.files, files.Wanted), deployed.Have(c.Before), st.Component)
+			plan.AsksForSurge(wantedState(c.files, files.Wanted), deployed.Have(c.Before), st.Component)
 		if _, isReplaced := replaced[path]; isReplaced {
 			mayTry := facts.surgeRequested || (rollsBack && facts.isProgram)
 			facts.addClients(plan.CallersOf(graph, st.Component, instances), wanted[path], onEngine, mayTry)

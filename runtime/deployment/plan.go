@@ -354,7 +354,7 @@ func (p *planner) addGeneralNotes(c *Plan) {
 		p.timeLeft(c.New, time.Now()), p.unusedImages(t)
 	p.reviewImages(c)
 	c.Notes = slices.Concat(c.Notes, templateNotes(t), deployScriptNotes(t, c.Diff), c.Diff.Notes(),
-		plan.CopyNotes(t.App, app.Statuses))
+		plan.RenamedReplicaWarnings(t.App, app.Statuses))
 	c.Notes = slices.Concat(c.Notes, p.unchangedMachineNotes(c.deployedFiles, app),
 		p.surgeNotes(*c), p.replacementNotes(*c), abandonedVolumeNotes(*c))
 	c.Notes = append(c.Notes, sourceNotes(t.Findings)...)

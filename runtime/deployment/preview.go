@@ -98,7 +98,7 @@ func Preview(ctx context.Context, o Options, w release.Wanted) (Plan, error) {
 func (h Handle) previewExisting(ctx context.Context, o Options, w release.Wanted) (Plan, error) {
 	if err := h.CheckOptions(o.Machines, o.Recipes); err != nil {
 		if target.OnOneServer(o.Target) && !target.OnOneServer(h.Target) {
-			err = api.ErrRefused.Errorf("%s", environment.LineAdded(h.Environment))
+			err = api.ErrRefused.Errorf("%s", environment.OneServerAddedText(h.Environment))
 		}
 		return Plan{}, err
 	}

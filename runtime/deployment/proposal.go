@@ -90,7 +90,7 @@ func (s *Running) planFor(ctx context.Context, w release.Wanted) (Plan, error) {
 		return Plan{}, err
 	}
 
-	t, err := s.manager.LoadApart(ctx, files.Dir, true, s.uniqueName("", ""))
+	t, err := s.manager.LoadWithTargetSuffix(ctx, files.Dir, true, s.uniqueName("", ""))
 	if err == nil {
 		t, err = p.completeTemplate(t, files.Dir)
 	}

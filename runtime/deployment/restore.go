@@ -283,7 +283,7 @@ func (r *restoration) addApplications() error {
 			return err
 		}
 
-		if err := r.addTrust(f.Owner().Trust().There(f.Source), a.EnvironmentTrust); err != nil {
+		if err := r.addTrust(f.Owner().Trust().EnvironmentKey(f.Source), a.EnvironmentTrust); err != nil {
 			return err
 		}
 

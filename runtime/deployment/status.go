@@ -100,7 +100,7 @@ func (f Record) describeInstance(present *explain.Present, s manager.Status) api
 // addRuntimeDetails adds to i the version that the instance runs, and its condition if that says more than its state.
 func addRuntimeDetails(i *api.Instance, s manager.Status, sum explain.Summary) {
 	i.Digest = s.Version.Short()
-	i.Upgrade = explain.Needs(s).String()
+	i.Upgrade = explain.NeededUpgrade(s).String()
 	i.Service = s.Service
 	i.Crashes = s.Crashes
 	i.Draining = s.Draining
@@ -115,7 +115,7 @@ func addRuntimeDetails(i *api.Instance, s manager.Status, sum explain.Summary) {
 		i.Details = sum.Reason()
 	}
 
-	if s.Failure != nil && explain.Failing(s) {
+	if s.Failure != nil && explain.IsFailing(s) {
 		i.Cause = s.Failure.Cause
 	}
 }

@@ -77,7 +77,7 @@ func TestChangedSecretIsRolledOut(t *testing.T) {
 
 				text, err := deployment.ReadTemplate(s.Source, "")
 				s.Must(err)
-				if deployed.Behind(s.Present(), text.App) {
+				if deployed.IsBehind(s.Present(), text.App) {
 					t.Error("the deployment differs from its text")
 				}
 

@@ -194,7 +194,7 @@ func TestGeneratedSecretStaysWithTheData(t *testing.T) {
 				record := s.Current()
 				s.Remove()
 
-				_, err := record.Volumes().Leave(t.Context(), tt.volumes)
+				_, err := record.Volumes().RemoveOrKeep(t.Context(), tt.volumes)
 				s.Must(err)
 				s.Up()
 				if same := s.got("/shop/app", "Database_0_password") == password; same != tt.stays {

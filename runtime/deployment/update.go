@@ -242,7 +242,7 @@ func (s *Running) applyEmptyPlan(ctx context.Context, c Plan) (number int, err e
 	// The files may also differ in a container that does not exist yet, such as one that a command creates.
 	current := s.Current()
 	changed := c.settingsPlan.changed != nil || (!c.release.Same && current.runsImages())
-	if c.Empty() && (changed || preferences.In(current.settingsDir())) { // Settings produce no steps.
+	if c.Empty() && (changed || preferences.Exist(current.settingsDir())) { // Settings produce no steps.
 		if err = s.checkTrust(c); err == nil && changed {
 			_, err = s.defineTargets(ctx, c, true)
 		}

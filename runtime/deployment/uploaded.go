@@ -83,7 +83,7 @@ type Upload struct {
 // because settings control what the manager runs and reads on its host. It refuses files with other settings, so that
 // no change is dropped silently.
 func (h Handle) Confine(u Upload, to string) error {
-	if err := sources.Confined(u.Dir); err != nil {
+	if err := sources.CheckConfined(u.Dir); err != nil {
 		return api.ErrFiles.Errorf("%w", err)
 	}
 
@@ -137,7 +137,7 @@ func (h Handle) Confine(u Upload, to string) error {
 		return err
 	}
 
-	return environment.TakeChanges(to, h.Environment, changes)
+	return environment.ReplaceChanges(to, h.Environment, changes)
 }
 
 // targetFiles returns the files and folders of the application that its targets depend on.

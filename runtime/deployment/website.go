@@ -101,8 +101,9 @@ func (c Plan) Proxied() (paths []string) {
 	return paths
 }
 
-// Holds reports whether the proxy of one server delays requests until an interruption is over, instead of failing them.
-func (c Plan) Holds(seen visit.Result) bool {
+// DelaysRequests reports whether the proxy of one server delays requests until an interruption is over, instead of
+// failing them.
+func (c Plan) DelaysRequests(seen visit.Result) bool {
 	isShortRestart := seen.Reason == visit.Restarts && !seen.Lasting && seen.Seconds < upstream.HoldTime.Seconds()
 	return isShortRestart && slices.Contains(c.Proxied(), seen.Path)
 }

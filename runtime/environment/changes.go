@@ -9,9 +9,9 @@ import (
 	"github.com/roboconf/workbench/internal/config"
 )
 
-// TakeChanges replaces the exports, bindings, variables and disposable components in the file of an environment with
+// ReplaceChanges replaces the exports, bindings, variables and disposable components in the file of an environment with
 // the ones in c. The file is not touched if it already has them, and is created if it does not exist.
-func TakeChanges(dir, name string, c Changes) error {
+func ReplaceChanges(dir, name string, c Changes) error {
 	keys := map[string]string{}
 	own := Changes{}
 	if file, err := readFile(dir, name); err == nil {

@@ -243,9 +243,10 @@ func changesIn(file config.Environment) Changes {
 	return c
 }
 
-// Hand writes the files of the environment and its targets into dir, in the form that the manager on another host
-// needs: there, the manager is local. change may modify the properties of each target before they are written.
-func (e Environment) Hand(dir string, change func(name string, keys map[string]string) error) error {
+// WriteForRemoteManager writes the files of the environment and its targets into dir, in the form that the manager on
+// another host needs: there, the manager is local. change may modify the properties of each target before they are
+// written.
+func (e Environment) WriteForRemoteManager(dir string, change func(name string, keys map[string]string) error) error {
 	if e.findingsErr != nil {
 		return e.findingsErr
 	}

@@ -83,7 +83,7 @@ func TestTargetsOfElements(t *testing.T) {
 
 	check(e, "one", "two", "three")
 
-	if err := e.Hand(dir, func(name string, properties map[string]string) error {
+	if err := e.WriteForRemoteManager(dir, func(name string, properties map[string]string) error {
 		properties["embedded.ip"] += ".for." + name
 		return nil
 	}); err != nil {
@@ -121,7 +121,7 @@ func TestExpires(t *testing.T) {
 			t.Errorf("%q", e.Target)
 		}
 
-		if err := e.Hand(dir, func(string, map[string]string) error { return nil }); err != nil {
+		if err := e.WriteForRemoteManager(dir, func(string, map[string]string) error { return nil }); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -143,7 +143,7 @@ func TestChangesAreHanded(t *testing.T) {
 
 	e, err := Read(dir, "demo")
 	if err == nil {
-		err = e.Hand(dir, func(string, map[string]string) error { return nil })
+		err = e.WriteForRemoteManager(dir, func(string, map[string]string) error { return nil })
 	}
 
 	c, problem := ReadChanges(dir, "demo")
@@ -163,7 +163,7 @@ func TestProtected(t *testing.T) {
 		for range 2 { // a manager on another host gets the same
 			e, err := Read(dir, "live")
 			if err == nil {
-				err = e.Hand(dir, func(string, map[string]string) error { return nil })
+				err = e.WriteForRemoteManager(dir, func(string, map[string]string) error { return nil })
 			}
 			if err != nil || e.Protected != want {
 				t.Errorf("%q: protected is %v, %v", line, e.Protected, err)

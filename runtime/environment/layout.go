@@ -27,9 +27,9 @@ func (e Environment) PossibleServers() (list []Environment) {
 	return list
 }
 
-// LineAdded returns the message for a user who has added one-server = true to an environment that is already deployed
-// with one server per machine.
-func LineAdded(name string) i18n.Text {
+// OneServerAddedText returns the message for a user who has added one-server = true to an environment that is already
+// deployed with one server per machine.
+func OneServerAddedText(name string) i18n.Text {
 	return i18n.Textf("%s is deployed without the line one-server = true, and its data would not move: remove that "+
 		"line. For one server, add another environment, or destroy this one before you add the line", name)
 }

@@ -276,7 +276,7 @@ func (e *explainer) explainSoftware(s *manager.Status) []Reason {
 	parent := e.findStatus(model.Parent(s.Path))
 	blocked := parent != nil && parent.State != lifecycle.DeployedStarted
 	waitsForParent := func() bool { return blocked && *s.Requested == lifecycle.DeployedStarted }
-	if Pending(*s) && !waitsForParent() {
+	if HasPendingRequest(*s) && !waitsForParent() {
 		return e.explainRequest(s)
 	}
 
@@ -307,7 +307,7 @@ func (e *explainer) explainSoftware(s *manager.Status) []Reason {
 func (e *explainer) explainBusy(s *manager.Status) []Reason {
 	r := Reason{Code: Busy, Path: s.Path, State: s.State, Lasted: e.timeInState(s)}
 	switch {
-	case !s.Machine && Failing(*s):
+	case !s.Machine && IsFailing(*s):
 		return e.explainFailure(s)
 	case s.Service && s.State == lifecycle.Starting:
 		r.Code = Awaited
@@ -348,18 +348,18 @@ func (e *explainer) explainRequest(s *manager.Status) []Reason {
 
 // explainChanges describes the crashes of an instance that runs, and what is about to happen to it.
 func (e *explainer) explainChanges(s *manager.Status) (list []Reason) {
-	if s.Crashes > 0 && !Failing(*s) {
+	if s.Crashes > 0 && !IsFailing(*s) {
 		list = append(list, Reason{Code: Crashes, Path: s.Path, State: s.State, Count: s.Crashes})
 	}
 
-	if u := Needs(*s); u != message.UpToDate && s.State == lifecycle.DeployedStarted {
+	if u := NeededUpgrade(*s); u != message.UpToDate && s.State == lifecycle.DeployedStarted {
 		list = append(list, Reason{Code: Outdated, Path: s.Path, State: s.State, Upgrade: u})
 	}
 
 	switch {
 	case len(s.Draining) > 0:
 		list = append(list, Reason{Code: Draining, Path: s.Path, State: s.State, Other: pathWords(s.Draining)})
-	case Pending(*s):
+	case HasPendingRequest(*s):
 		list = append(list, e.explainRequest(s)...)
 	}
 
@@ -429,7 +429,7 @@ func (e *explainer) explainUnreachableImports(s *manager.Status) []Reason {
 
 // explainFailure describes the current failure of an instance, or returns nil if it has none.
 func (e *explainer) explainFailure(s *manager.Status) []Reason {
-	if s.Failure == nil || !Failing(*s) {
+	if s.Failure == nil || !IsFailing(*s) {
 		return nil
 	}
 

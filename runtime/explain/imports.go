@@ -115,7 +115,7 @@ func (e *explainer) explainExporters(s *manager.Status, types []string, prefix s
 			r.Code = OnItsWay
 		default:
 			r.Behind = e.explainInstance(o)
-			if !o.Machine && Failing(*o) {
+			if !o.Machine && IsFailing(*o) {
 				r.Word, r.Text = i18n.Split(failingWord)
 			}
 		}

@@ -102,10 +102,10 @@ func (p *Present) timeInState(s *manager.Status) time.Duration {
 	return max(0, p.now.Sub(s.Since).Truncate(time.Second))
 }
 
-// Failing reports whether the failure of an instance describes its current state. A status also keeps the failure of an
-// earlier try while the next try runs, and the failure of a stop after the next start. A service whose process has
+// IsFailing reports whether the failure of an instance describes its current state. A status also keeps the failure of
+// an earlier try while the next try runs, and the failure of a stop after the next start. A service whose process has
 // exited counts as failing until it is ready again, because its retries may follow each other within a second.
-func Failing(s manager.Status) bool {
+func IsFailing(s manager.Status) bool {
 	f := s.Failure
 	switch {
 	case f == nil:
@@ -137,17 +137,17 @@ func isRestartingAfterExit(s manager.Status) bool {
 	return hasExited && !f.Next.IsZero()
 }
 
-// Needs returns the upgrade that an outdated instance needs to run what the model says, or UpToDate if it is not
-// outdated.
-func Needs(s manager.Status) message.Upgrade {
+// NeededUpgrade returns the upgrade that an outdated instance needs to run what the model says, or UpToDate if it is
+// not outdated.
+func NeededUpgrade(s manager.Status) message.Upgrade {
 	if s.Outdated != "" {
 		return max(s.Upgrade, message.Restart)
 	}
 	return s.Upgrade
 }
 
-// Pending reports whether an instance has not begun to follow its last request.
-func Pending(s manager.Status) bool {
+// HasPendingRequest reports whether an instance has not begun to follow its last request.
+func HasPendingRequest(s manager.Status) bool {
 	r := s.Requested
 	if r == nil || *r == s.State {
 		return false
@@ -186,8 +186,8 @@ func (p *Present) Summary(s manager.Status) Summary {
 
 	switch {
 	case s.Unknown || isUnreachable:
-		sum.Reasons = []i18n.Text{Doubt(s)}
-	case Failing(s) && s.Failure != nil:
+		sum.Reasons = []i18n.Text{DescribeDoubt(s)}
+	case IsFailing(s) && s.Failure != nil:
 		sum.Reasons = p.failureWords(s)
 		sum.Output = s.Failure.Output()
 	default:

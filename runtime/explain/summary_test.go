@@ -100,7 +100,7 @@ func TestPresent(t *testing.T) {
 
 		translate := func(text i18n.Text) string { return locale.In(diag.French, text) }
 		fmt.Fprintf(&out, "# %s (failing: %v)\n%s\n%s : %s\n",
-			c.name, Failing(c.app), s, translate(s.Word), translate(s.Reason()))
+			c.name, IsFailing(c.app), s, translate(s.Word), translate(s.Reason()))
 		for _, line := range p.Why("/vm/app").Outline() {
 			fmt.Fprintf(&out, "  %s\n  %s\n", line.Text, translate(line.Words))
 		}

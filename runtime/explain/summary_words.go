@@ -20,13 +20,13 @@ func Word(s manager.Status) i18n.Text {
 		return "[[state]]not known"
 	case s.Unreachable != nil && !s.Machine:
 		return "[[state]]unreachable"
-	case !s.Machine && s.Failure != nil && Failing(s):
+	case !s.Machine && s.Failure != nil && IsFailing(s):
 		return failedWord(s.Failure.Operation)
 	case len(s.Draining) > 0:
 		return "[[state]]draining"
 	case s.State != lifecycle.DeployedStarted:
 		// The name of the state says it all.
-	case Needs(s) != message.UpToDate:
+	case NeededUpgrade(s) != message.UpToDate:
 		return "[[state]]outdated"
 	case s.Job:
 		return "[[state]]done"
@@ -53,8 +53,8 @@ func failedWord(operation string) i18n.Text {
 	return "[[state]]failed"
 }
 
-// Doubt explains why a started instance may not work. It returns "" if nothing indicates that.
-func Doubt(s manager.Status) i18n.Text {
+// DescribeDoubt explains why a started instance may not work. It returns "" if nothing indicates that.
+func DescribeDoubt(s manager.Status) i18n.Text {
 	switch {
 	case s.Unknown:
 		return "its agent or the manager has not answered"
@@ -100,13 +100,13 @@ func crashWords(n int) i18n.Text {
 
 // progressWords describes an instance that has no current failure.
 func (p *Present) progressWords(s *manager.Status) []i18n.Text {
-	list := []i18n.Text{Doubt(*s)}
+	list := []i18n.Text{DescribeDoubt(*s)}
 	switch {
 	case len(s.Draining) > 0:
 		list = append(list, i18n.Textf("waits for %s", pathWords(s.Draining)))
 	case !s.Replay.IsZero():
 		list = append(list, "deployed again after a pause: its machine keeps losing its disk")
-	case Pending(*s):
+	case HasPendingRequest(*s):
 		list = append(list, p.queueWords(s)...)
 	case s.State.Transitive():
 		list = append(list, p.busyWords(s)...)
@@ -116,7 +116,7 @@ func (p *Present) progressWords(s *manager.Status) []i18n.Text {
 		list = append(list, i18n.Textf("waits for %s", model.Parent(s.Path)))
 	}
 
-	list = append(list, upgradeWords(Needs(*s)))
+	list = append(list, upgradeWords(NeededUpgrade(*s)))
 	if s.Crashes > 0 {
 		list = append(list, crashWords(s.Crashes))
 	}

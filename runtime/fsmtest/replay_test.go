@@ -96,10 +96,10 @@ func TestReplayAtEveryMoment(t *testing.T) {
 				}
 
 				b.Advance(time.Second)
-				if b.States() != calm.States() || len(b.Manager.Pendings(App)) > 0 ||
+				if b.States() != calm.States() || len(b.Manager.PendingMessages(App)) > 0 ||
 					b.Manager.Rollout(App).State != calm.Manager.Rollout(App).State {
 					t.Fatalf("after %d messages:\n%s\nopen: %v, %+v",
-						moment, b.States(), b.Manager.Pendings(App), b.Manager.Rollout(App))
+						moment, b.States(), b.Manager.PendingMessages(App), b.Manager.Rollout(App))
 				}
 
 				if !bytes.Equal(encoded(t, d.replay()), encoded(t, b.Manager)) {
@@ -182,14 +182,14 @@ func TestReplacedAgentOnlyStops(t *testing.T) {
 	runs(t, b, from, "stop "+my)
 	want(t, b, allStarted)
 	wantAddress(t, b)
-	if b.Agents[Key(App, vmDB)] != nil || len(b.Manager.Pendings(App)) == 0 {
+	if b.Agents[Key(App, vmDB)] != nil || len(b.Manager.PendingMessages(App)) == 0 {
 		t.Fatal("the replaced agent still runs, or has answered")
 	}
 
 	b.Boot(App, vmDB, "boot-1", successor)
 	b.Settle()
-	if len(b.Manager.Pendings(App)) > 0 {
-		t.Errorf("the successor did not get %v", b.Manager.Pendings(App))
+	if len(b.Manager.PendingMessages(App)) > 0 {
+		t.Errorf("the successor did not get %v", b.Manager.PendingMessages(App))
 	}
 }
 
@@ -279,8 +279,8 @@ func TestEarlierLossIsNotReplayed(t *testing.T) {
 	d.log = d.log[1:]
 	d.rise()
 	want(t, b, "ST N ST U ST U")
-	if len(b.Manager.Pendings(App)) > 0 {
-		t.Fatalf("it now requests %v", b.Manager.Pendings(App))
+	if len(b.Manager.PendingMessages(App)) > 0 {
+		t.Fatalf("it now requests %v", b.Manager.PendingMessages(App))
 	}
 
 	wipe(b, vmTC)

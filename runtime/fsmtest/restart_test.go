@@ -187,7 +187,8 @@ func TestManagerDiesAtEveryStep(t *testing.T) {
 			}
 
 			if n := pendings(b); n != 0 {
-				t.Errorf("LC-113: died at step %d: %d messages wait for ever: %+v", at, n, b.Manager.Pendings(App))
+				t.Errorf("LC-113: died at step %d: %d messages wait for ever: %+v",
+					at, n, b.Manager.PendingMessages(App))
 			}
 
 			if t.Failed() {
@@ -219,7 +220,7 @@ func TestStatesAreUnknownUntilTheAgentIsHeard(t *testing.T) {
 	expect(false)
 }
 
-func pendings(b *Harness) int { return len(b.Manager.Pendings(App)) }
+func pendings(b *Harness) int { return len(b.Manager.PendingMessages(App)) }
 
 // A replay of the saved steps from any snapshot leads to the state of the running manager.
 func TestReplayGivesTheLiveState(t *testing.T) {

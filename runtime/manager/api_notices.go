@@ -12,7 +12,7 @@ type ChangeKind uint8
 
 // The kinds of changes (MG-70).
 const (
-	Born ChangeKind = iota
+	Created ChangeKind = iota
 	Edited
 	Deleted
 	Damaged // could not be read at a restart; its data are kept unchanged (MG-53)

@@ -94,7 +94,7 @@ func (m *Manager) notifyAutomation() {
 		switch e := m.effects[i].(type) {
 		case Changed:
 			if a := m.apps[e.App]; a != nil && len(a.automation.Scripts()) > 0 {
-				m.automationEngine(a).Changed(automation.Change{
+				m.automationEngine(a).HandleInstanceChange(automation.Change{
 					Path:    e.Path,
 					From:    e.From,
 					To:      e.To,
@@ -106,7 +106,7 @@ func (m *Manager) notifyAutomation() {
 
 		case Alarm:
 			if a := m.apps[e.App]; a != nil {
-				m.automationEngine(a).Alarmed(e)
+				m.automationEngine(a).HandleAlarm(e)
 			}
 
 		case CommandEnded:
@@ -118,11 +118,11 @@ func (m *Manager) notifyAutomation() {
 			if a := m.apps[e.App]; a != nil {
 				m.automationEngine(a).Reconsider("")
 			}
-			m.reactTimerStale = m.reactTimerStale || e.Kind == Born // scheduled jobs run even if nothing is deployed
+			m.reactTimerStale = m.reactTimerStale || e.Kind == Created // scheduled jobs run even if nothing is deployed
 
 		case Probed:
 			if a := m.apps[e.App]; a != nil {
-				m.automationEngine(a).Probed(e.Machine, e.ProbeEvent)
+				m.automationEngine(a).HandleProbeEvent(e.Machine, e.ProbeEvent)
 			}
 		}
 	}

@@ -365,7 +365,7 @@ func FuzzDecodeJournal(f *testing.F) {
 
 		for _, name := range m.Apps() {
 			m.Statuses(name)
-			m.Pendings(name)
+			m.PendingMessages(name)
 			m.Step(time.Time{}, manager.Do{App: name, Op: manager.UndeployAll{}})
 			m.Step(time.Time{}, manager.Do{App: name, Op: manager.DeployAndStart{}})
 		}

@@ -214,7 +214,7 @@ func (m *Manager) describeFailedUpdate(checks []check) i18n.Text {
 			// Only started importers count.
 		case isFailureOf(a.nodes[i].failure, lifecycle.Update):
 			return i18n.Textf("%s: %s", c.Path, a.nodes[i].failure.Words())
-		case m.barrier.Lacks(a.barrierAgent(a.nodes[i].host)):
+		case m.barrier.LacksExport(a.barrierAgent(a.nodes[i].host)):
 			return i18n.Textf("%s does not get the exports that it imports", c.Path)
 		}
 	}

@@ -63,7 +63,7 @@ func (m *Manager) createApp(name string, op Create) []error {
 
 	m.apps[name] = a
 	m.copyAssociations(a)
-	m.emit(AppChanged{App: name, Kind: Born, ID: m.corrID})
+	m.emit(AppChanged{App: name, Kind: Created, ID: m.corrID})
 
 	if m.online {
 		m.emit(fsm.Bind{To: message.Manager(name)})
@@ -225,7 +225,7 @@ func (m *Manager) addInstance(a *app, op Add) []error {
 	}
 
 	if m.corrID != a.rollout.Correlation() {
-		m.rolloutRun(a).Join(top)
+		m.rolloutRun(a).JoinRollout(top)
 	}
 
 	m.announceSubtree(a, top)

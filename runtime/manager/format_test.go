@@ -45,7 +45,7 @@ func formatIsRead(t *testing.T, file string) {
 	m := manager.Restore(manager.Config{Epoch: "n"}, j)
 	same := busy()
 	if !reflect.DeepEqual(m.Statuses("app"), same.Statuses("app")) ||
-		!reflect.DeepEqual(m.Pendings("app"), same.Pendings("app")) {
+		!reflect.DeepEqual(m.PendingMessages("app"), same.PendingMessages("app")) {
 		t.Errorf("the journal is read as\n%+v\nnot\n%+v", m.Statuses("app"), same.Statuses("app"))
 	}
 

@@ -83,7 +83,7 @@ func (a *app) versionWithoutSecrets(i int32) message.InstanceVersion {
 // noteReplacedJobs lets jobs run again when a step of a rollout restarts or undeploys them, whatever reason the plan
 // had. Only a rollback is exempt.
 func (a *app) noteReplacedJobs(step Op) {
-	if a.rollout.Returning() {
+	if a.rollout.IsRollback() {
 		return
 	}
 

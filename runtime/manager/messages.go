@@ -57,7 +57,7 @@ func (m *Manager) handleMessage(e *message.Envelope) {
 	case *message.AgentGoodbye:
 		m.handleOnce(e.ID, func() { m.handleGoodbye(a, a.nodes[i].host, body.Reason) })
 	case *message.ProbeReport:
-		m.automationEngine(a).Reported(i, body, e.Time)
+		m.automationEngine(a).HandleProbeReport(i, body, e.Time)
 	case *message.ProbeEvent:
 		m.handleOnce(e.ID, func() {
 			m.emit(Probed{App: a.name, Machine: e.From.Scope, ProbeEvent: body, At: e.Time})
@@ -289,7 +289,7 @@ func (m *Manager) handleInstanceChanged(a *app, root int32, report *message.Inst
 	isUnchanged := n.state == report.Status && hasNoFailure && n.needsRestart == report.NeedsRestart
 	m.onlyImports = m.barrier.Question(agent) != "" && isUnchanged && !a.hosts[n.host].awaitingReports
 
-	m.barrier.Changed(agent)
+	m.barrier.RecordChange(agent)
 	a.updateAwaitingReports(n.host)
 	m.markChanged(a)
 
@@ -349,10 +349,10 @@ func (m *Manager) handleRequestResult(a *app, hostIdx int32, result *message.Req
 	delete(a.unanswered, result.Request)
 	a.version++ // see Status.Requested
 
-	if _, open := m.barrier.Open(result.Request); open {
+	if _, open := m.barrier.OpenQuestion(result.Request); open {
 		m.handleDryRunAnswer(a, hostIdx, result.Request)
 	} else {
-		m.barrier.Changed(a.barrierAgent(hostIdx))
+		m.barrier.RecordChange(a.barrierAgent(hostIdx))
 	}
 
 	if request.internal {

@@ -109,7 +109,7 @@ func (m *Manager) setRecipes(a *app, list []Recipe) error {
 // leavingPaths returns the paths of the instances that the rollout is going to remove.
 func (a *app) leavingPaths() map[string]bool {
 	leaving := map[string]bool{}
-	for _, path := range a.rollout.Leaving() {
+	for _, path := range a.rollout.PendingRemovals() {
 		if top, ok := a.byPath[path]; ok {
 			for _, i := range a.subtreeOf(top) {
 				leaving[a.nodes[i].path] = true
@@ -223,8 +223,8 @@ func (m *Manager) Recipes(name string) []Recipe {
 	return list
 }
 
-// Wanted returns the digests of all files that recipes use. Other files can be deleted.
-func (m *Manager) Wanted() map[string]bool {
+// UsedFileDigests returns the digests of all files that recipes use. Other files can be deleted.
+func (m *Manager) UsedFileDigests() map[string]bool {
 	wanted := map[string]bool{}
 	for _, name := range m.appNames() {
 		for _, r := range append(m.Recipes(name), m.apps[name].rollout.Recipes()...) {

@@ -62,7 +62,7 @@ func TestRecipesGoAlong(t *testing.T) {
 		t.Errorf("MG-61: %+v", got)
 	}
 
-	if w := d.m.Wanted(); len(w) != 1 || !w[strings.Repeat("4", 64)] {
+	if w := d.m.UsedFileDigests(); len(w) != 1 || !w[strings.Repeat("4", 64)] {
 		t.Errorf("wanted: %v", w)
 	}
 
@@ -186,7 +186,7 @@ func TestReturnedRequestsWaitAgain(t *testing.T) {
 		d.step(r)
 	}
 
-	list := d.m.Pendings("app")
+	list := d.m.PendingMessages("app")
 	if len(list) != 2 || list[0].State != lifecycle.DeployedStarted || list[0].Sent ||
 		list[0].ID != "do" || list[1].State != lifecycle.DeployedStopped {
 		t.Errorf("MG-62: %+v", list)
@@ -198,7 +198,7 @@ func TestReturnedRequestsWaitAgain(t *testing.T) {
 		t.Errorf("MG-61: %+v", got)
 	}
 
-	if list := d.m.Pendings("app"); len(list) != 2 || !list[0].Sent {
+	if list := d.m.PendingMessages("app"); len(list) != 2 || !list[0].Sent {
 		t.Errorf("MG-62: %+v", list)
 	}
 
@@ -217,9 +217,9 @@ func TestCancelOne(t *testing.T) {
 	d := newTester(t, fsmtest.Lamp())
 	d.must(t, manager.DeployAndStart{})
 
-	before := len(d.m.Pendings("app"))
+	before := len(d.m.PendingMessages("app"))
 	d.must(t, manager.Cancel{ID: "do", Path: "/db-vm/mysql"})
-	if got := len(d.m.Pendings("app")); got != before-1 {
+	if got := len(d.m.PendingMessages("app")); got != before-1 {
 		t.Errorf("MG-62: %d of %d wait", got, before)
 	}
 }

@@ -87,7 +87,7 @@ func (m *Manager) hasAppliedImports(a *app, i int32, prefix string, count int) b
 			count--
 		}
 	}
-	return count == 0 && m.barrier.Heard(a.barrierAgent(a.nodes[i].host))
+	return count == 0 && m.barrier.HasAnswered(a.barrierAgent(a.nodes[i].host))
 }
 
 func hasImportWithPrefix(imports []Import, prefix string) bool {

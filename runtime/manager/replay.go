@@ -231,7 +231,7 @@ func (m *Manager) throttleReplay(a *app, hostIdx int32) {
 		r.count = 0
 	}
 
-	wait := max(0, r.startTime.Add(reaction.Pause(r.count)).Sub(m.now))
+	wait := max(0, r.startTime.Add(reaction.RepairPause(r.count)).Sub(m.now))
 	r.startTime = m.now.Add(wait)
 	r.paused = wait > 0
 

@@ -77,7 +77,7 @@ func (m *Manager) beginRollout(a *app, op Rollout) error {
 		}
 	}
 
-	a.noteRollback(r.Returning())
+	a.noteRollback(r.IsRollback())
 	r.Start()
 	return nil
 }

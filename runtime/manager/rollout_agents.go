@@ -79,7 +79,7 @@ func (a *app) previousTree(path string, current *model.Instance) *model.Instance
 func (a *app) addPreviousFiles(i int32, full *message.InstanceRequest) {
 	n := &a.nodes[i]
 	previous := a.rollout.Previous()
-	if c := previous.Graph.Component(n.decl.Component); c != nil && !a.rollout.Returning() {
+	if c := previous.Graph.Component(n.decl.Component); c != nil && !a.rollout.IsRollback() {
 		full.Files = inheritedFiles(previous.Graph, previous.Recipes, c)
 		full.Version = (&Versions{graph: previous.Graph, recipes: previous.Recipes}).Of(n.path, a.findPreviousDecl)
 	}
@@ -104,7 +104,7 @@ func (m *Manager) prepareStart(a *app, hostIdx int32, request *message.InstanceR
 
 	previous := r.Previous()
 	isModelUnchanged := previous.Graph == a.graph && len(previous.Decls) == 0
-	rolloutDecides := corrID == r.Correlation() || r.Returning()
+	rolloutDecides := corrID == r.Correlation() || r.IsRollback()
 	needsPreviousModel := n.pinned && !rolloutDecides && !isModelUnchanged
 	if !needsPreviousModel || h.hasPreviousModel {
 		return

@@ -54,7 +54,7 @@ func (w automationHost) Occurred(e reaction.Occurrence) {
 	}
 
 	m.dirty = true
-	m.rolloutRun(a).Raised(e.Instance, text)
+	m.rolloutRun(a).FailGate(e.Instance, text)
 }
 
 // Keeps returns the invariant that forbids the removal of the instance at path, or "" if there is none.

@@ -83,7 +83,7 @@ func FuzzApplication(f *testing.F) {
 			}})
 		}
 
-		m.Pendings("app")
+		m.PendingMessages("app")
 
 		for _, op := range []Op{
 			StopAll{},

@@ -19,7 +19,7 @@ func (m *Manager) Barrier(name string) barrier.Result {
 
 	result := m.evaluateBarrier(a)
 	if a.rollout.Running() && !result.Progresses() {
-		return barrier.Because(barrier.Working, "")
+		return barrier.ResultFor(barrier.Working, "")
 	}
 
 	return result
@@ -34,7 +34,7 @@ func (m *Manager) usesBarrier(a *app) bool {
 // evaluateBarrier returns the result of the barrier for the instances of an application. It sends no messages.
 func (m *Manager) evaluateBarrier(a *app) barrier.Result {
 	if len(a.orderedStops) > 0 {
-		return barrier.Because(barrier.Working, "")
+		return barrier.ResultFor(barrier.Working, "")
 	}
 
 	var last time.Time
@@ -58,7 +58,7 @@ func (m *Manager) evaluateBarrier(a *app) barrier.Result {
 		return h.modelEpoch != "" && h.protocol < message.SyncProtocol
 	})
 
-	return barrier.Judge(func(yield func(barrier.Instance) bool) {
+	return barrier.Evaluate(func(yield func(barrier.Instance) bool) {
 		for i := range a.nodes {
 			if a.nodes[i].inUse && !yield(m.barrierInstance(a, int32(i), hasOldAgent)) {
 				return
@@ -96,8 +96,8 @@ func (m *Manager) barrierInstance(a *app, i int32, hasOldAgent bool) barrier.Ins
 		isNotQuestion := func(id string) bool { return id != m.barrier.Question(agent) }
 		inst.Requested = hasQueued || slices.ContainsFunc(a.unansweredIDs(n.host), isNotQuestion)
 		inst.Expected = h.replay.paused
-		inst.Updating = m.usesBarrier(a) && !m.barrier.Current(agent)
-		inst.Lacks = m.barrier.Lacks(agent)
+		inst.Updating = m.usesBarrier(a) && !m.barrier.IsUpToDate(agent)
+		inst.Lacks = m.barrier.LacksExport(agent)
 	case n.state != lifecycle.DeployedStarted:
 		inst.Image = n.failure != nil && a.graph.Policy(n.decl.Component).Image
 		inst.Expected = (hasOldAgent && a.isAboutToStart(i)) || a.automation.Busy()
@@ -109,10 +109,10 @@ func (m *Manager) barrierInstance(a *app, i int32, hasOldAgent bool) barrier.Ins
 // askForConfirmation asks the agents of an application that has nothing else to do, first for their exports and then
 // for their imports. It returns the current result of the barrier.
 func (m *Manager) askForConfirmation(a *app) barrier.Result {
-	last, open := m.barrier.LastOpen()
+	last, open := m.barrier.LastOpenQuestion()
 	awaitsAnswer := open && last.App == a.name
 	if awaitsAnswer && m.online && m.isAgentReachable(last) {
-		return barrier.Because(barrier.Updating, last.Machine)
+		return barrier.ResultFor(barrier.Updating, last.Machine)
 	}
 
 	result := m.evaluateBarrier(a)
@@ -120,7 +120,7 @@ func (m *Manager) askForConfirmation(a *app) barrier.Result {
 		return result
 	}
 
-	for _, confirmed := range []func(barrier.Agent) bool{m.barrier.Heard, m.barrier.Current} {
+	for _, confirmed := range []func(barrier.Agent) bool{m.barrier.HasAnswered, m.barrier.IsUpToDate} {
 		asked := false
 		for hostIdx := range int32(len(a.hosts)) {
 			if m.isReady(a, hostIdx) && !confirmed(a.barrierAgent(hostIdx)) {
@@ -200,7 +200,7 @@ func (m *Manager) hasTimedOut(w importerWait) bool {
 
 // hasTimedWait reports whether the rollout or a turn of an application is in a wait with a deadline.
 func (a *app) hasTimedWait() bool {
-	if a.rollout.WaitsLimited() {
+	if a.rollout.HasLimitedWait() {
 		return true
 	}
 

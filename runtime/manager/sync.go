@@ -44,7 +44,7 @@ func (m *Manager) awaitImporters(
 	var checks []check
 	awaited := ""
 	for _, i := range exporters {
-		if n := &a.nodes[i]; len(list) > 0 && a.isReachable(n.host) && !m.barrier.Heard(a.barrierAgent(n.host)) {
+		if n := &a.nodes[i]; len(list) > 0 && a.isReachable(n.host) && !m.barrier.HasAnswered(a.barrierAgent(n.host)) {
 			checks = append(checks, check{App: a.name, ID: m.ensureQuestion(a, n.host), Path: n.path})
 			awaited = n.path
 		}
@@ -57,7 +57,7 @@ func (m *Manager) awaitImporters(
 	for _, imp := range list {
 		n := &imp.app.nodes[imp.node]
 		c := check{App: imp.app.name, Path: n.path}
-		if !m.barrier.Current(imp.app.barrierAgent(n.host)) {
+		if !m.barrier.IsUpToDate(imp.app.barrierAgent(n.host)) {
 			c.ID = m.ensureQuestion(imp.app, n.host)
 			awaited = n.path
 		} else if n.turn != nil {
@@ -87,7 +87,7 @@ func (m *Manager) lastUnansweredPath(checks []check) string {
 
 // isUnanswered reports whether the message of a check has not been answered yet.
 func (m *Manager) isUnanswered(c check) bool {
-	_, open := m.barrier.Open(c.ID)
+	_, open := m.barrier.OpenQuestion(c.ID)
 	a := m.apps[c.App]
 	return open || (a != nil && a.unanswered[c.ID].internal)
 }
@@ -153,7 +153,7 @@ func (a *app) importedTopics(hostIdx int32) (topics []barrier.Topic) {
 
 // handleImportsSynced records the answer of an agent to a question of the barrier.
 func (m *Manager) handleImportsSynced(a *app, b *message.ImportsSynced) {
-	if agent, open := m.barrier.Open(b.Request); open {
+	if agent, open := m.barrier.OpenQuestion(b.Request); open {
 		a.confirmRegainedImports(agent.Machine)
 		m.barrier.Answer(b)
 		m.questionAnswered = true
@@ -165,7 +165,7 @@ func (m *Manager) handleImportsSynced(a *app, b *message.ImportsSynced) {
 // handleDryRunAnswer records the answer of an agent that reports no versions. After any change, all exports of such an
 // agent count as new.
 func (m *Manager) handleDryRunAnswer(a *app, hostIdx int32, id string) {
-	if !m.barrier.Heard(a.barrierAgent(hostIdx)) {
+	if !m.barrier.HasAnswered(a.barrierAgent(hostIdx)) {
 		for _, i := range a.agentScope(hostIdx) {
 			prefixes, outside := a.exportedPrefixes(i)
 			for _, p := range prefixes {

@@ -90,7 +90,7 @@ func (m *Manager) setTarget(op SetTarget) error {
 
 // storeTarget adds or replaces a target without any checks, and reports the change.
 func (m *Manager) storeTarget(t Target) {
-	kind := Born
+	kind := Created
 	if m.targets[t.ID] != nil {
 		kind = Edited
 	}
@@ -105,7 +105,7 @@ func (m *Manager) removeTarget(op RemoveTarget) error {
 		return i18n.Errorf("remove the target %s: there is no such target", op.ID)
 	}
 
-	if users := m.Users(op.ID); len(users) > 0 {
+	if users := m.MachinesOnTarget(op.ID); len(users) > 0 {
 		return i18n.Errorf("remove the target %s: the machine %s of %s uses it; undeploy that first",
 			op.ID, users[0].Path, users[0].App)
 	}
@@ -368,9 +368,9 @@ func (m *Manager) Targets() []Target {
 	return list
 }
 
-// Possible returns the targets that are offered for an application: the targets without hints, and the targets with a
-// hint for the application or its template (TG-15).
-func (m *Manager) Possible(name string) []Target {
+// OfferedTargets returns the targets that are offered for an application: the targets without hints, and the targets
+// with a hint for the application or its template (TG-15).
+func (m *Manager) OfferedTargets(name string) []Target {
 	a := m.apps[name]
 	if a == nil {
 		return nil
@@ -401,9 +401,9 @@ func (m *Manager) Hints(id string) []Hint {
 	return list
 }
 
-// Users returns the machines that use a target, application by application (MG-47). It includes the machines that are
-// being created.
-func (m *Manager) Users(id string) []Machine {
+// MachinesOnTarget returns the machines that use a target, application by application (MG-47). It includes the machines
+// that are being created.
+func (m *Manager) MachinesOnTarget(id string) []Machine {
 	var list []Machine
 	for _, name := range m.appNames() {
 		a := m.apps[name]

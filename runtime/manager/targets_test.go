@@ -131,7 +131,7 @@ func TestTargetIsFrozen(t *testing.T) {
 	}
 
 	d.step(manager.MachineTerminated{App: "app", Path: path, Gen: 1})
-	if users := d.m.Users("a"); len(users) != 0 {
+	if users := d.m.MachinesOnTarget("a"); len(users) != 0 {
 		t.Errorf("TG-16: %v", users)
 	}
 
@@ -255,10 +255,10 @@ func TestTemplates(t *testing.T) {
 	}
 	foreign.Descriptor.ExportsPrefix = ""
 	d.step(manager.Do{App: "second", Op: manager.Create{Template: foreign}})
-	if got := d.m.Possible("second"); len(got) != 1 || got[0].ID != "mine" {
+	if got := d.m.OfferedTargets("second"); len(got) != 1 || got[0].ID != "mine" {
 		t.Errorf("TG-15: %v", got)
 	}
-	if got := d.m.Possible("app"); len(got) != 2 {
+	if got := d.m.OfferedTargets("app"); len(got) != 2 {
 		t.Errorf("TG-15: %v", got)
 	}
 	d.refused(t, manager.DeleteTemplate{ID: id}, "the application app is made from it")

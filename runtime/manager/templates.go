@@ -58,7 +58,7 @@ func (m *Manager) loadTemplate(op LoadTemplate) []error {
 		}
 	}
 
-	kind := Born
+	kind := Created
 	if old != nil {
 		kind = Edited
 	}
@@ -90,7 +90,7 @@ func (m *Manager) deleteTemplate(op DeleteTemplate) error {
 		return i18n.Errorf("delete the template %s: there is no such template", op.ID)
 	}
 
-	if users := m.MadeFrom(op.ID); len(users) > 0 {
+	if users := m.AppsFromTemplate(op.ID); len(users) > 0 {
 		return i18n.Errorf("delete the template %s: the application %s is made from it; delete that first",
 			op.ID, users[0])
 	}
@@ -112,7 +112,7 @@ func (m *Manager) deleteTemplate(op DeleteTemplate) error {
 
 // isTargetUnused reports whether a target has no associations, no hints and no machines.
 func (m *Manager) isTargetUnused(id string) bool {
-	return len(m.scopesOfTarget(id)) == 0 && len(m.hints[id]) == 0 && len(m.Users(id)) == 0
+	return len(m.scopesOfTarget(id)) == 0 && len(m.hints[id]) == 0 && len(m.MachinesOnTarget(id)) == 0
 }
 
 // Templates returns the registered templates, sorted.
@@ -122,9 +122,9 @@ func (m *Manager) Templates() []TemplateID {
 	})
 }
 
-// MadeFrom returns the applications that are made from a template, sorted. Damaged applications are not included,
-// because their template is unknown.
-func (m *Manager) MadeFrom(id TemplateID) []string {
+// AppsFromTemplate returns the applications that are made from a template, sorted. Damaged applications are not
+// included, because their template is unknown.
+func (m *Manager) AppsFromTemplate(id TemplateID) []string {
 	var list []string
 	for _, name := range m.appNames() {
 		if m.apps[name].template == id {

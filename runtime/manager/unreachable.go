@@ -109,9 +109,9 @@ func (a *app) keepsAllExportsWhenLost(hostIdx int32) bool {
 	return kept
 }
 
-// Undecided reports whether the manager will act later without any input: it will withdraw the exports of a silent
-// machine, count the machine as dead, or continue an ordered stop, a drain, a replay, a rollout or a command.
-func (m *Manager) Undecided() bool {
+// HasScheduledWork reports whether the manager will act later without any input: it will withdraw the exports of a
+// silent machine, count the machine as dead, or continue an ordered stop, a drain, a replay, a rollout or a command.
+func (m *Manager) HasScheduledWork() bool {
 	for _, a := range m.apps { // the result does not depend on the order
 		isStopping := len(a.orderedStops) > 0 || m.drainCount > 0
 		hasTimer := (m.online && a.hasTimedWait()) || a.rollout.HasTimer(m.now)

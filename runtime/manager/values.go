@@ -175,13 +175,13 @@ func (a *app) instancesToRestart(top int32) []int32 {
 			return true
 		}
 
-		hasFailed := !open && Broken(n.state, n.failure)
+		hasFailed := !open && IsBroken(n.state, n.failure)
 		return !a.isMeantToRun(i) && !hasFailed
 	})
 }
 
-// Broken reports whether a deployed instance does not run because of a failure.
-func Broken(s lifecycle.State, f *lifecycle.Failure) bool {
+// IsBroken reports whether a deployed instance does not run because of a failure.
+func IsBroken(s lifecycle.State, f *lifecycle.Failure) bool {
 	if f == nil {
 		return false
 	}

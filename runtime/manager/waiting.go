@@ -493,9 +493,9 @@ type Pending struct {
 	Sent  bool            // the agent may have it already
 }
 
-// Pendings returns the open messages of an application, machine by machine. For each machine, the sent messages come
-// first.
-func (m *Manager) Pendings(name string) []Pending {
+// PendingMessages returns the open messages of an application, machine by machine. For each machine, the sent messages
+// come first.
+func (m *Manager) PendingMessages(name string) []Pending {
 	a := m.apps[name]
 	if a == nil {
 		return nil

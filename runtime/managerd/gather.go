@@ -15,7 +15,7 @@ import (
 // switchRemainingAgents repeats the broker switch until all agents use the new broker, as Other.Patient requires.
 // Agents that were unreachable are informed once they send heartbeats again, and agents whose machine is gone are
 // skipped. It returns early if the manager is closed.
-func (m *Manager) switchRemainingAgents(ctx context.Context, to Other, list, missed []agentRef) {
+func (m *Manager) switchRemainingAgents(ctx context.Context, to NewBroker, list, missed []agentRef) {
 	moved := map[target.Key]bool{}
 	for lastNames := ""; ; {
 		for _, x := range list {

@@ -96,7 +96,7 @@ func (j *journal) recordSteps(steps []eventloop.Step) error {
 		return err
 	}
 
-	if j.Due() {
+	if j.NeedsCompaction() {
 		j.startCompaction()
 	}
 

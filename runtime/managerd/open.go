@@ -279,7 +279,7 @@ func (m *Manager) registeredTemplates() []manager.TemplateID { return m.restored
 // m.restoredTemplates. It reads the state machine, so it must be called before the event loop starts.
 func (m *Manager) neededBlobs() map[string]bool {
 	m.restoredTemplates = m.store.state.Templates()
-	needed := m.store.state.Wanted()
+	needed := m.store.state.UsedFileDigests()
 	for _, t := range m.templates.All() {
 		for _, r := range t.Recipes {
 			for _, f := range r.Files {

@@ -49,12 +49,12 @@ func (m *Manager) Feed() *feed.Feed { return m.feed }
 // *template.Refused and stores nothing. If replace is set, it replaces the template with the same name and version.
 // Existing applications keep their recipes until they are given new ones.
 func (m *Manager) Load(ctx context.Context, source string, replace bool) (*template.Template, error) {
-	return m.LoadApart(ctx, source, replace, "")
+	return m.LoadWithTargetSuffix(ctx, source, replace, "")
 }
 
-// LoadApart is like Load, but appends targetSuffix to the ids of the template's targets, so that they do not collide
-// with other targets.
-func (m *Manager) LoadApart(
+// LoadWithTargetSuffix is like Load, but appends targetSuffix to the ids of the template's targets, so that they do not
+// collide with other targets.
+func (m *Manager) LoadWithTargetSuffix(
 	ctx context.Context, source string, replace bool, targetSuffix string,
 ) (*template.Template, error) {
 	how := template.Loading{
@@ -161,9 +161,9 @@ func (m *Manager) Shutdown(ctx context.Context, app string) error {
 	return err
 }
 
-// Abandon cancels the machine creations that Shutdown would wait for. The caller must remove the machines that already
-// exist, which the target finds by their label.
-func (m *Manager) Abandon(app string) { m.machines.cancelCreations(app) }
+// CancelCreations cancels the machine creations that Shutdown would wait for. The caller must remove the machines that
+// already exist, which the target finds by their label.
+func (m *Manager) CancelCreations(app string) { m.machines.cancelCreations(app) }
 
 // Delete removes an application that has no deployed instances (MG-24).
 func (m *Manager) Delete(ctx context.Context, app string) error {

@@ -17,8 +17,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
-// Other describes the broker to switch to; see Manager.Switch.
-type Other struct {
+// NewBroker describes the broker to switch to; see Manager.Switch.
+type NewBroker struct {
 	Bus      bus.Opener
 	Broker   bus.Settings // what agents get in their settings
 	Accounts bus.Accounts // as in Config
@@ -95,7 +95,7 @@ func (m *Manager) openBus() (err error) {
 //
 // If the settings are the same as before, Switch does nothing (MS-41). Unless it is patient, a switch is refused while
 // a machine is being created or terminated.
-func (m *Manager) Switch(ctx context.Context, to Other) (lost []string, err error) {
+func (m *Manager) Switch(ctx context.Context, to NewBroker) (lost []string, err error) {
 	if m.switchableBus == nil {
 		return nil, i18n.Errorf("switch the broker: Config.Switchable is not set")
 	}
@@ -154,7 +154,7 @@ func (m *Manager) Switch(ctx context.Context, to Other) (lost []string, err erro
 
 // testNewBroker connects to the new broker, sends a test message through it, and then calls to.Proved. If Proved fails,
 // it returns to the old broker.
-func (m *Manager) testNewBroker(ctx context.Context, to Other) error {
+func (m *Manager) testNewBroker(ctx context.Context, to NewBroker) error {
 	proof, cancel := context.WithTimeout(ctx, to.Within)
 	defer cancel()
 	if err := m.switchableBus.To(proof, to.Bus); err != nil {

@@ -175,8 +175,8 @@ func moving(t *testing.T) (*world, *host) {
 	return w, h
 }
 
-func (h *host) other(u *users) Other {
-	return Other{
+func (h *host) other(u *users) NewBroker {
+	return NewBroker{
 		Bus:      h.brokers["new:1"].Opener(local.Config{}),
 		Broker:   bus.Settings{Addresses: []string{"new:1"}},
 		Accounts: u,

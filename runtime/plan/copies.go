@@ -56,9 +56,9 @@ func withExistingNames(files, have []*model.Instance) []*model.Instance {
 	return result
 }
 
-// RenamedCopies finds the replicas that are deployed under the name that another count gave them. It maps the path of
+// RenamedReplicas finds the replicas that are deployed under the name that another count gave them. It maps the path of
 // each in the files to its path in the deployment.
-func RenamedCopies(files []*model.Instance, statuses []manager.Status) map[string]string {
+func RenamedReplicas(files []*model.Instance, statuses []manager.Status) map[string]string {
 	children := map[string][]*model.Instance{}
 	for _, s := range statuses {
 		parentPath := model.Parent(s.Path)
@@ -93,7 +93,7 @@ func RenamedCopies(files []*model.Instance, statuses []manager.Status) map[strin
 
 // AsDeployed returns the instances of the files, each under the name that it has in the deployment.
 func AsDeployed(files []*model.Instance, statuses []manager.Status) []*model.Instance {
-	renamed := RenamedCopies(files, statuses)
+	renamed := RenamedReplicas(files, statuses)
 	if len(renamed) == 0 {
 		return files
 	}
@@ -116,14 +116,14 @@ func AsDeployed(files []*model.Instance, statuses []manager.Status) []*model.Ins
 	return rename("", files)
 }
 
-// CopyNotes returns warnings for the commands, rules and jobs that refer to a replica by its name in the files while it
-// runs under another name, because they will not find it.
-func CopyNotes(app *model.Application, statuses []manager.Status) (notes []planline.Line) {
+// RenamedReplicaWarnings returns warnings for the commands, rules and jobs that refer to a replica by its name in the
+// files while it runs under another name, because they will not find it.
+func RenamedReplicaWarnings(app *model.Application, statuses []manager.Status) (notes []planline.Line) {
 	if len(app.Scripts) == 0 {
 		return nil
 	}
 
-	renamed := RenamedCopies(app.Instances, statuses)
+	renamed := RenamedReplicas(app.Instances, statuses)
 	for _, pathInFiles := range slices.Sorted(maps.Keys(renamed)) {
 		if renamed[model.Parent(pathInFiles)] != "" {
 			continue // The warning for its parent covers it.

@@ -29,11 +29,11 @@ func TestCommandsThatNameACopyOfAnotherCount(t *testing.T) {
 	}
 	const note = " will not find /web1: it keeps the name /web of an earlier count until it is created again"
 	want := []string{"! commands/grow.commands" + note, "! commands/halt.commands" + note}
-	if got := plan.CopyNotes(app, running("/web")); !slices.Equal(planline.Strings(got), want) {
+	if got := plan.RenamedReplicaWarnings(app, running("/web")); !slices.Equal(planline.Strings(got), want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 
-	if got := plan.CopyNotes(app, running("/web1")); got != nil {
+	if got := plan.RenamedReplicaWarnings(app, running("/web1")); got != nil {
 		t.Errorf("with the names of the files: %q", got)
 	}
 }

@@ -151,7 +151,7 @@ func (w *stepWriter) writeModelChanges() {
 			isUnreachable := s.Machine && s.State == lifecycle.Problem && !s.SetupFailed
 			stays := !w.isRemoved(s.Path) && !w.willReplace(s.Path)
 			if w.want.Resume && isUnreachable && stays {
-				w.addStep(Step{Kind: Start, Path: s.Path, Reason: Unstarted(s), Op: manager.StartAlone{Path: s.Path}})
+				w.addStep(Step{Kind: Start, Path: s.Path, Reason: StartReason(s), Op: manager.StartAlone{Path: s.Path}})
 			}
 		}
 	})

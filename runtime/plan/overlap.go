@@ -129,15 +129,15 @@ func callersOf(g *model.Graph, component string, count map[string]int) Callers {
 	return callers
 }
 
-// AsksForCopies reports whether the rollout file has a line that starts temporary replicas of a component.
-func AsksForCopies(want Want, have Have, component string) bool {
+// AsksForSurge reports whether the rollout file has a line that starts temporary replicas of a component.
+func AsksForSurge(want Want, have Have, component string) bool {
 	return slices.ContainsFunc(linesFor(want, have), func(l rollout.Line) bool {
 		return isSurge(l) && rollout.Is(want.App.Graph, component, l.Subject.Type)
 	})
 }
 
-// CopyServes reports whether a temporary replica of a machine takes requests while the plan replaces that machine.
-func (p Plan) CopyServes(machine string) bool {
+// SurgeServes reports whether a temporary replica of a machine takes requests while the plan replaces that machine.
+func (p Plan) SurgeServes(machine string) bool {
 	return slices.ContainsFunc(p.Steps, func(s Step) bool {
 		return p.Surge[s.Path] == machine && s.Kind == Add && !addsTrial(s)
 	})

@@ -212,7 +212,7 @@ func (p *planner) isActive(path string) bool {
 	case lifecycle.Undeploying:
 		return false
 	case lifecycle.DeployedStopped, lifecycle.Stopping:
-		return starts || s.Restarting || manager.Broken(s.State, s.Failure)
+		return starts || s.Restarting || manager.IsBroken(s.State, s.Failure)
 	}
 
 	return true

@@ -187,7 +187,7 @@ func (f unitFinder) placeExisting(path string, i *model.Instance, u *unit) {
 
 	before := unitInstance{path: path, decl: i, old: f.upgraded[path], idle: !f.isServing(path)}
 	after := unitInstance{path: path, decl: cmp.Or(f.newDecls[path], i)}
-	startReason := Unstarted(*s)
+	startReason := StartReason(*s)
 	isUnreachable := f.isUnreachable(path)
 
 	if f.isBeingStopped(path) {
@@ -213,7 +213,7 @@ func (f unitFinder) placeExisting(path string, i *model.Instance, u *unit) {
 	case u != nil && f.isActive(path):
 		u.before = append(u.before, before)
 		u.after = append(u.after, after)
-		if startReason != "" && !manager.Broken(s.State, s.Failure) && !s.Restarting {
+		if startReason != "" && !manager.IsBroken(s.State, s.Failure) && !s.Restarting {
 			u.restart = nil // A Restart step would leave the instance stopped.
 		}
 

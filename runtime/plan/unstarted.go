@@ -10,9 +10,9 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// Unstarted returns why a start must be requested for an instance, or "" if the instance is started or will start
+// StartReason returns why a start must be requested for an instance, or "" if the instance is started or will start
 // automatically. An instance that is being stopped or undeployed needs a request too.
-func Unstarted(s manager.Status) i18n.Text {
+func StartReason(s manager.Status) i18n.Text {
 	failed := s.Failure != nil && s.Failure.Operation == lifecycle.Start.String()
 	switch s.State {
 	case lifecycle.NotDeployed, lifecycle.DeployedStopped:
@@ -68,13 +68,13 @@ func (p *planner) startUnstarted() (unchanged int) {
 			}
 		}
 
-		reason := Unstarted(s)
+		reason := StartReason(s)
 		switch {
 		case started, affected && addSteps == nil:
 		// Other steps decide its state. A replaced instance gets its state back, but has none after a failure.
 		case addSteps != nil && !p.steps[addSteps[0]-1].addsInstance(s.Path):
 		// The instance is removed with its replaced parent.
-		case p.restartAt[s.Path] && manager.Broken(s.State, s.Failure):
+		case p.restartAt[s.Path] && manager.IsBroken(s.State, s.Failure):
 			// Its restart repairs the instance.
 		case p.want.Resume && reason != "":
 			p.addStartStep(s.Path, reason, addSteps...)
@@ -101,7 +101,7 @@ func isRetrying(s manager.Status) bool {
 		return false
 	}
 
-	retryScheduled := manager.Broken(s.State, s.Failure) && !s.Failure.Next.IsZero()
+	retryScheduled := manager.IsBroken(s.State, s.Failure) && !s.Failure.Next.IsZero()
 	return s.State == lifecycle.Starting || retryScheduled
 }
 

@@ -34,7 +34,10 @@ func TestUnstarted(t *testing.T) {
 		{lifecycle.Unresolved, tried, ""},
 		{lifecycle.Problem, nil, "its agent does not answer"},
 	} {
-		if got := plan.Unstarted(manager.Status{State: test.state, Failure: test.failure}); got.String() != test.want {
+		if got := plan.StartReason(manager.Status{
+			State:   test.state,
+			Failure: test.failure,
+		}); got.String() != test.want {
 			t.Errorf("%s with %v: %q, want %q", test.state, test.failure, got, test.want)
 		}
 	}

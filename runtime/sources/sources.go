@@ -190,8 +190,8 @@ func Uses(app string, names []string) (uses []trust.Use) {
 	return uses
 }
 
-// Confined returns an error if an application that came from elsewhere would read a source outside of its folder.
-func Confined(app string) error {
+// CheckConfined returns an error if an application that came from elsewhere would read a source outside of its folder.
+func CheckConfined(app string) error {
 	loaded := load.Dir(os.DirFS(app), load.Options{}, nil)
 	if isStored(filepath.Join(app, loaded.Base)) {
 		return nil

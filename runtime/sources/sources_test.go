@@ -283,13 +283,13 @@ func TestConsent(t *testing.T) {
 	}
 
 	app := writeModel(t, filepath.Join(top, "plain/model"), "source = ../../other")
-	if sources.Confined(app) == nil {
+	if sources.CheckConfined(app) == nil {
 		t.Error("uploaded files may read a folder of the host")
 	}
 
 	for _, dir := range copies(t, app) {
-		if uses := sources.Uses(dir, []string{"../../other"}); uses != nil || sources.Confined(dir) != nil {
-			t.Errorf("a copy reads %v: %v", uses, sources.Confined(dir))
+		if uses := sources.Uses(dir, []string{"../../other"}); uses != nil || sources.CheckConfined(dir) != nil {
+			t.Errorf("a copy reads %v: %v", uses, sources.CheckConfined(dir))
 		}
 	}
 }

@@ -179,9 +179,9 @@ func (s *Store) validEntry(secret string) (entry, error) {
 		refusal.Errorf("this manager does not know the token: it is incomplete, was removed, or is for another one")
 }
 
-// While returns a context that is canceled when the secret of a grant expires or is removed. The cause of the
-// cancellation is then an api.Error.
-func (s *Store) While(ctx context.Context, g api.Grant) context.Context {
+// ContextUntilRevoked returns a context that is canceled when the secret of a grant expires or is removed. The cause of
+// the cancellation is then an api.Error.
+func (s *Store) ContextUntilRevoked(ctx context.Context, g api.Grant) context.Context {
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
 		for expired := time.After(time.Until(g.Expires)); ctx.Err() == nil; {

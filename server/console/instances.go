@@ -39,11 +39,11 @@ func toneOfInstance(s manager.Status) api.Tone {
 	switch started := s.State == lifecycle.DeployedStarted; {
 	case s.Unknown:
 		return api.ToneUnknown
-	case s.Unreachable != nil, explain.Failing(s) && !s.State.Transitive():
+	case s.Unreachable != nil, explain.IsFailing(s) && !s.State.Transitive():
 		return api.ToneFailed
 	case len(s.Draining) > 0:
 		return api.ToneBusy
-	case started && (explain.Needs(s) != message.UpToDate || len(s.UsesUnreachable) > 0):
+	case started && (explain.NeededUpgrade(s) != message.UpToDate || len(s.UsesUnreachable) > 0):
 		return api.ToneWaiting
 	}
 
@@ -109,7 +109,7 @@ func (p presenter) healthCard(app api.App) api.Card {
 		if s.State == lifecycle.DeployedStarted && !s.Unknown && s.Unreachable == nil {
 			started++
 		}
-		if explain.Needs(s) != message.UpToDate {
+		if explain.NeededUpgrade(s) != message.UpToDate {
 			outdated++
 		}
 	}

@@ -67,7 +67,7 @@ type usageJSON struct {
 // targetUsage returns the applications and templates that use or reference the target with the given id.
 func targetUsage(m *manager.Manager, id string) (list []usageJSON) {
 	refers := func(a manager.Association) bool { return a.Target == id }
-	machines := m.Users(id)
+	machines := m.MachinesOnTarget(id)
 	for _, name := range m.Apps() {
 		f := usageJSON{Name: name, Referencing: slices.ContainsFunc(m.Associations(name), refers)}
 		f.Using = slices.ContainsFunc(machines, func(machine manager.Machine) bool { return machine.App == name })

@@ -84,7 +84,7 @@ func TestPreferences(t *testing.T) { // RA-50
 
 		p, err := preferences.Read(s.app("shop").Source)
 		if err != nil || p.All()["mail.password"] != "gold" || p.All()["mail.smtp.port"] != "25" ||
-			preferences.In(s.Source) {
+			preferences.Exist(s.Source) {
 			s.t.Errorf("only shop should have both preferences: %v, %v", p.All(), err)
 		}
 

@@ -70,7 +70,7 @@ func listTargets(c *call) error {
 		switch {
 		case id.Name == "":
 		case id.Version == "":
-			targets = m.Possible(id.Name)
+			targets = m.OfferedTargets(id.Name)
 			associations = m.Associations(id.Name)
 		case !slices.Contains(m.Templates(), id):
 			return nil

@@ -64,7 +64,7 @@ func (g *Guard) Admit(req *http.Request, secret string, role api.Role) (*http.Re
 		caller.Name = "token:" + grant.Name
 	}
 
-	req = req.Clone(api.WithCaller(g.Tokens.While(ctx, grant), caller))
+	req = req.Clone(api.WithCaller(g.Tokens.ContextUntilRevoked(ctx, grant), caller))
 	req.Header.Set(api.HeaderBy, caller.Header().Get(api.HeaderBy))
 	return req, nil
 }

@@ -68,7 +68,7 @@ func (a *actor) Barrier() barrier.Result {
 	for _, s := range a.Statuses() {
 		list = append(list, barrier.Instance{Path: s.Path, State: s.State, Failure: s.Failure})
 	}
-	return barrier.Judge(slices.Values(list), func() time.Time { return time.Time{} })
+	return barrier.Evaluate(slices.Values(list), func() time.Time { return time.Time{} })
 }
 
 func (a *actor) Unnoticed() time.Time { return a.unnoticed }

@@ -100,7 +100,7 @@ func (s Scene) From(deployment api.App, o simulator.Options) Scene {
 	initial := withoutEarlyStarts(withStopsCompleted(withKeptJobs(deployment.Statuses)), s.Plan)
 	s.Fresh = func() World {
 		w := simulator.New(s.Old, o)
-		whatif.Bring(w, initial, nil)
+		whatif.Reproduce(w, initial, nil)
 
 		if s.mixedReleases {
 			w.Do(unfinishedRollout(deployment))
@@ -205,7 +205,7 @@ func failStarts(w World, statuses []manager.Status) {
 	for _, st := range statuses {
 		isSoftwareService := !st.Machine && !st.Job
 		keepsStarting := st.State == lifecycle.Starting && st.Failure != nil
-		hasFailed := manager.Broken(st.State, st.Failure) || keepsStarting
+		hasFailed := manager.IsBroken(st.State, st.Failure) || keepsStarting
 		if isSoftwareService && hasFailed {
 			broken[st.Path] = true
 			_ = w.Break(fault.Fail{Path: st.Path, Op: lifecycle.Start, Times: 1}) // The instance exists.

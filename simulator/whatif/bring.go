@@ -10,9 +10,9 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
-// Bring puts a new world into the state of another run. It requests the same state for each instance, injects the same
-// faults, and then crashes the machines that are lost for another reason. faults are lines of a scenario.
-func Bring(w World, statuses []manager.Status, faults []string) {
+// Reproduce puts a new world into the state of another run. It requests the same state for each instance, injects the
+// same faults, and then crashes the machines that are lost for another reason. faults are lines of a scenario.
+func Reproduce(w World, statuses []manager.Status, faults []string) {
 	for _, s := range statuses {
 		if s.Restarting || (s.Requested != nil && *s.Requested == lifecycle.DeployedStarted) {
 			s.State = lifecycle.DeployedStarted
@@ -47,9 +47,9 @@ func Bring(w World, statuses []manager.Status, faults []string) {
 	w.Settle(w.Now() + Longest)
 }
 
-// Complete adds the instances of another run that a world lacks, such as the ones that rules have added. Call it before
-// Bring.
-func Complete(w World, instances []*model.Instance) {
+// AddMissingInstances adds the instances of another run that a world lacks, such as the ones that rules have added.
+// Call it before Bring.
+func AddMissingInstances(w World, instances []*model.Instance) {
 	known := map[string]bool{"": true}
 	for _, s := range w.Statuses() {
 		known[s.Path] = true
@@ -62,9 +62,9 @@ func Complete(w World, instances []*model.Instance) {
 	}
 }
 
-// Steer configures the automation of a world like that of another run: its limits, whether rules are frozen, its
-// suspended jobs and its accepted rules. Call it after Bring, so that no rule reacts to what Bring does.
-func Steer(w World, automation manager.Automation) {
+// CopyAutomation configures the automation of a world like that of another run: its limits, whether rules are frozen,
+// its suspended jobs and its accepted rules. Call it after Bring, so that no rule reacts to what Bring does.
+func CopyAutomation(w World, automation manager.Automation) {
 	if automation.Limits.Limited {
 		w.Do(automation.Limits)
 	}

@@ -175,7 +175,7 @@ func TestBring(t *testing.T) {
 	} {
 		there := after(t, app, story)
 		here := simulator.New(app, simulator.Options{Seed: 9})
-		Bring(here, there.Statuses(), nil)
+		Reproduce(here, there.Statuses(), nil)
 
 		states := func(w World) (list []string) {
 			for _, s := range w.Statuses() {
@@ -192,7 +192,7 @@ func TestBring(t *testing.T) {
 	}
 
 	cut := simulator.New(app, simulator.Options{Seed: 9})
-	Bring(cut, after(t, app, "deploy all").Statuses(), []string{"partition /back", "melt /back"})
+	Reproduce(cut, after(t, app, "deploy all").Statuses(), []string{"partition /back", "melt /back"})
 	if s := cut.Statuses()[8]; s.Path != "/back" || s.State != lifecycle.Problem {
 		t.Errorf("%s is %s although nobody hears it", s.Path, s.State)
 	}
@@ -212,9 +212,9 @@ func TestRulesOfAnotherRun(t *testing.T) {
 		there := after(t, app, grown+steered)
 		world := func() World {
 			w := simulator.New(app, simulator.Options{Seed: 9})
-			Complete(w, there.Instances())
-			Bring(w, there.Statuses(), nil)
-			Steer(w, there.Automation())
+			AddMissingInstances(w, there.Instances())
+			Reproduce(w, there.Statuses(), nil)
+			CopyAutomation(w, there.Automation())
 			return w
 		}
 

@@ -14,10 +14,10 @@ import (
 
 const commandHelp i18n.Text = "Commands: list, remove NAME, quit"
 
-// Speak runs the view in plain text mode until ctx is cancelled or the trainer quits. It reads commands from in, and
+// RunPlain runs the view in plain text mode until ctx is cancelled or the trainer quits. It reads commands from in, and
 // passes what needs attention to report. It continues after the end of its input, so that a class can run in the
 // background.
-func Speak(ctx context.Context, cfg Config, in io.Reader, report func(i18n.Text)) {
+func RunPlain(ctx context.Context, cfg Config, in io.Reader, report func(i18n.Text)) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 

@@ -65,7 +65,7 @@ const refreshInterval = time.Second
 
 // New returns a view.
 func New(cfg Config) *Model {
-	m := &Model{cfg: cfg, theme: theme.Choose(cfg.Getenv, true).Speaking(cfg.Language)}
+	m := &Model{cfg: cfg, theme: theme.Choose(cfg.Getenv, true).WithLanguage(cfg.Language)}
 	m.Update(m.loadSnapshot())
 	return m
 }
@@ -110,7 +110,7 @@ func (m *Model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 		m.w = msg.Width
 		m.h = msg.Height
 	case tea.BackgroundColorMsg:
-		m.theme = theme.Choose(m.cfg.Getenv, msg.IsDark()).Speaking(m.cfg.Language)
+		m.theme = theme.Choose(m.cfg.Getenv, msg.IsDark()).WithLanguage(m.cfg.Language)
 	case tickMsg:
 		cmd = tea.Batch(m.loadSnapshot, nextTick())
 	case snapshot:

@@ -116,7 +116,7 @@ func TestRemovalHitsWhoWasNamed(t *testing.T) {
 
 func TestPlainLines(t *testing.T) {
 	said := ""
-	Speak(t.Context(), thirty(22, diag.English), strings.NewReader("remove ann (2)\nremove Max\nlist\nquit\n"),
+	RunPlain(t.Context(), thirty(22, diag.English), strings.NewReader("remove ann (2)\nremove Max\nlist\nquit\n"),
 		func(line i18n.Text) { said += line.String() + "\n" })
 	contains(t, said, "Ann (2) is no longer in the class", `no student is called "Max"`, "away for 60 min",
 		"29 students\nAnn: stuck, exercise 1, step 1 of 4 for 20 min, 0 of 22 solved, 0 hints used\n")

@@ -78,7 +78,7 @@ func TestThePastLooksAsThePresentDid(t *testing.T) {
 	rest := func() {
 		for s.Awake() {
 			s.Advance(time.Second)
-			tape.Take(s.View())
+			tape.Append(s.View())
 		}
 		looks = append(looks, style{s.View().Len - 1, s.View().Statuses})
 	}
@@ -108,7 +108,7 @@ func TestThePastLooksAsThePresentDid(t *testing.T) {
 	rest()
 
 	late := &Recording{}
-	late.Take(s.View())
+	late.Append(s.View())
 	for _, l := range looks {
 		same(t, fmt.Sprintf("entry %d", l.entry), tape.At(l.entry).Statuses, l.statuses)
 		if s := late.At(l.entry); len(s.Statuses) != len(l.statuses) {
@@ -148,7 +148,7 @@ func large(entries int) *live.View {
 func TestCheckpointsChangeNothing(t *testing.T) {
 	v := large(20_000)
 	tape := &Recording{}
-	tape.Take(v)
+	tape.Append(v)
 	if len(tape.checkpoints) < 10 {
 		t.Fatalf("%d checkpoints", len(tape.checkpoints))
 	}
@@ -157,7 +157,7 @@ func TestCheckpointsChangeNothing(t *testing.T) {
 		short := *v
 		short.Len = entry + 1
 		from := &Recording{}
-		from.Take(&short)
+		from.Append(&short)
 
 		got := tape.marksAt(entry)
 		want := from.currentMarks
@@ -169,7 +169,7 @@ func TestCheckpointsChangeNothing(t *testing.T) {
 
 func TestEmptyTape(t *testing.T) {
 	tape := &Recording{}
-	tape.Take(nil)
+	tape.Append(nil)
 	if tape.At(0) != nil || tape.Len() != 0 {
 		t.Error("an empty tape shows something")
 	}
@@ -183,7 +183,7 @@ func TestTraceWithoutModel(t *testing.T) {
 	tr.Add(trace.Entry{Kind: trace.State, Path: "/vm/web", From: "STARTING", To: ""})
 
 	tape := &Recording{}
-	tape.Take(&live.View{Trace: tr, Len: tr.Len()})
+	tape.Append(&live.View{Trace: tr, Len: tr.Len()})
 	for entry, want := range []string{"[/vm /vm/web]", "[/vm /vm/web /late]", "[/vm /late]"} {
 		var paths []string
 		for _, s := range tape.At(entry).Statuses {
@@ -245,7 +245,7 @@ func TestCompare(t *testing.T) {
 func BenchmarkAnyMoment(b *testing.B) {
 	v := large(1_000_000)
 	tape := &Recording{}
-	tape.Take(v)
+	tape.Append(v)
 
 	at := 0
 	for b.Loop() {
@@ -259,6 +259,6 @@ func BenchmarkFold(b *testing.B) {
 	v := large(1_000_000)
 	for b.Loop() {
 		tape := &Recording{}
-		tape.Take(v)
+		tape.Append(v)
 	}
 }

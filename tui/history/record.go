@@ -32,9 +32,9 @@ func lastEntryTime(t *trace.Trace) time.Duration {
 	return t.At(t.Len() - 1).At
 }
 
-// Strangers returns the instance paths in a trace that the application does not declare and the trace does not create.
-// It returns at most one more than can be shown.
-func Strangers(t *trace.Trace, app *model.Application) []string {
+// UnknownPaths returns the instance paths in a trace that the application does not declare and the trace does not
+// create. It returns at most one more than can be shown.
+func UnknownPaths(t *trace.Trace, app *model.Application) []string {
 	const limit = 4
 	known := map[string]bool{}
 	for path := range model.Walk(app.Instances) {
@@ -62,9 +62,9 @@ func Strangers(t *trace.Trace, app *model.Application) []string {
 	return list
 }
 
-// Whole returns the complete trace, for saving to a file. It begins with the initial states, which the trace of a run
-// may omit.
-func (r *Recording) Whole() *trace.Trace {
+// FullTrace returns the complete trace, for saving to a file. It begins with the initial states, which the trace of a
+// run may omit.
+func (r *Recording) FullTrace() *trace.Trace {
 	whole := &trace.Trace{}
 	for _, l := range r.lifetimes {
 		if l.createdAt < 0 && l.initialState != lifecycle.NotDeployed {

@@ -29,16 +29,16 @@ func TestRecordShowsWhatTheRunDid(t *testing.T) {
 		}
 	}
 
-	tape.Take(s.View())
+	tape.Append(s.View())
 	again := &Recording{}
-	again.Take(Record("run.jsonl", tape.Whole(), app))
+	again.Append(Record("run.jsonl", tape.FullTrace(), app))
 	if got := again.At(again.Len() - 1); got.Record != "run.jsonl" ||
 		got.Past == nil || got.Past.Of != s.View().Trace.At(s.View().Len-1).At {
 		t.Errorf("%q %+v", got.Record, got.Past)
 	}
 
 	same(t, "the end", again.At(again.Len()-1).Statuses, s.View().Statuses)
-	if got := Strangers(tape.Whole(), app); got != nil {
+	if got := UnknownPaths(tape.FullTrace(), app); got != nil {
 		t.Errorf("%v are not known", got)
 	}
 }
@@ -49,14 +49,14 @@ func TestWholeBeginsWithWhatWasThere(t *testing.T) {
 	tr.Add(trace.Entry{At: time.Second, Kind: trace.State, Path: "/vm/web", From: "DEPLOYED_STARTED", To: "STOPPING"})
 
 	tape := &Recording{}
-	tape.Take(&live.View{Trace: tr, Len: 1, Statuses: []manager.Status{
+	tape.Append(&live.View{Trace: tr, Len: 1, Statuses: []manager.Status{
 		{Path: "/vm", Machine: true, State: lifecycle.DeployedStarted},
 		{Path: "/vm/web", State: lifecycle.Stopping},
 		{Path: "/other", State: lifecycle.NotDeployed},
 	}})
 
 	got := ""
-	for e := range tape.Whole().Since(0) {
+	for e := range tape.FullTrace().Since(0) {
 		got += fmt.Sprintln(e.Path, e.From, e.To)
 	}
 
@@ -73,7 +73,7 @@ func TestStrangers(t *testing.T) {
 	}
 
 	tr.Add(trace.Entry{Kind: trace.State, Path: "/new", To: "NOT_DEPLOYED"})
-	if got := fmt.Sprint(Strangers(tr, lamp(t))); got != "[/x /y /z /a]" {
+	if got := fmt.Sprint(UnknownPaths(tr, lamp(t))); got != "[/x /y /z /a]" {
 		t.Error(got)
 	}
 }

@@ -61,9 +61,9 @@ type appVersion struct {
 // of instances, so that all checkpoints together are smaller than the trace.
 const minCheckpointInterval = 512
 
-// Take records what has happened since the previous view: trace entries, new instances and changes of the model. A view
-// of another run starts a new recording.
-func (r *Recording) Take(v *live.View) {
+// Append records what has happened since the previous view: trace entries, new instances and changes of the model. A
+// view of another run starts a new recording.
+func (r *Recording) Append(v *live.View) {
 	if v == nil || v == r.latestView {
 		return
 	}

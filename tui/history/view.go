@@ -285,9 +285,9 @@ func importsOf(graph *model.Graph, component string, all exportsByPrefix) []mana
 	return held
 }
 
-// Longer extends a view of the past to the current length of the trace and the log, which keep growing while the user
-// looks at the past. It does not modify v.
-func (r *Recording) Longer(v *live.View) *live.View {
+// ExtendPastView extends a view of the past to the current length of the trace and the log, which keep growing while
+// the user looks at the past. It does not modify v.
+func (r *Recording) ExtendPastView(v *live.View) *live.View {
 	if v.Len == r.latestView.Len && v.Printed == r.latestView.Printed {
 		return v
 	}

@@ -140,7 +140,7 @@ func isFailure(e feed.Event) bool {
 
 	_, err := lifecycle.ParseOperation(e.Failure.Operation)
 	software := err == nil || e.Failure.Operation == lifecycle.Crashed || e.Failure.Operation == lifecycle.Unready
-	return explain.Failing(manager.Status{State: e.To, Failure: e.Failure, Machine: !software})
+	return explain.IsFailing(manager.Status{State: e.To, Failure: e.Failure, Machine: !software})
 }
 
 // appendToTrace appends entries to the trace, and updates the reason for the state of each instance. The reasons of

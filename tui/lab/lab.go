@@ -333,7 +333,7 @@ func (r *Run) Compare(want *model.Application) {
 	}
 
 	app := r.currentState().App
-	if behind := deployed.Behind(app, withVariablesOf(app.Graph, want)); behind != r.isBehind {
+	if behind := deployed.IsBehind(app, withVariablesOf(app.Graph, want)); behind != r.isBehind {
 		r.isBehind = behind
 		r.view = nil
 	}
@@ -469,7 +469,7 @@ func (r *Run) End() live.Work {
 		})
 
 		if err == nil && removal.Unclean != nil {
-			return live.Unclean(removal.Unclean)
+			return live.UncleanError(removal.Unclean)
 		}
 
 		return err

@@ -114,25 +114,25 @@ type Work func(ctx context.Context, progress func(i18n.Text)) error
 // ErrOtherPlan reports that an accepted plan was refused, because the files or the deployment changed since.
 var ErrOtherPlan = i18n.Errorf("nothing was changed: the plan was out of date")
 
-// Unprepared is the error for an environment that can only be opened once the user agrees to prepare its server.
-type Unprepared struct {
+// UnpreparedError is the error for an environment that can only be opened once the user agrees to prepare its server.
+type UnpreparedError struct {
 	Plan []planline.Line
 	// prepares the server, then opens the environment
 	Open func(ctx context.Context, progress func(i18n.Text)) (Lab, error)
 }
 
 // Error returns a fixed message. The details are in Plan.
-func (*Unprepared) Error() string { return "the server is not prepared" }
+func (*UnpreparedError) Error() string { return "the server is not prepared" }
 
-// Unclean is the error for a lab that was removed although recipes failed or were killed. It has one line for each such
-// recipe.
-type Unclean []i18n.Text
+// UncleanError is the error for a lab that was removed although recipes failed or were killed. It has one line for each
+// such recipe.
+type UncleanError []i18n.Text
 
 // Error returns the lines in English.
-func (u Unclean) Error() string { return u.Words().String() }
+func (u UncleanError) Error() string { return u.Words().String() }
 
 // Words returns the lines as one translatable text.
-func (u Unclean) Words() i18n.Text { return i18n.Join("\n", u...) }
+func (u UncleanError) Words() i18n.Text { return i18n.Join("\n", u...) }
 
 // Plan lists the steps before they are applied.
 type Plan struct {

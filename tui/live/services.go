@@ -17,28 +17,28 @@ const (
 	BuildFailed
 )
 
-// Folding caches the services of an application until its model changes. The zero value is ready to use.
-type Folding struct {
+// ServiceCache caches the services of an application until its model changes. The zero value is ready to use.
+type ServiceCache struct {
 	graph     *model.Graph
 	instances []*model.Instance
 	services  *services.Map
 }
 
 // Of returns the services of an application. app may be nil.
-func (f *Folding) Of(app *model.Application) *services.Map {
+func (f *ServiceCache) Of(app *model.Application) *services.Map {
 	if app == nil || app.Graph == nil {
 		return &services.Map{}
 	}
 
 	if f.graph != app.Graph || !slices.Equal(f.instances, app.Instances) {
-		*f = Folding{app.Graph, app.Instances, services.Of(app)}
+		*f = ServiceCache{app.Graph, app.Instances, services.Of(app)}
 	}
 
 	return f.services
 }
 
 // OfRun returns the services of the application in a view. v may be nil.
-func (f *Folding) OfRun(v *View) *services.Map {
+func (f *ServiceCache) OfRun(v *View) *services.Map {
 	if v == nil || v.App == nil {
 		return f.Of(nil)
 	}

@@ -32,7 +32,7 @@ func TestPlanKeepsItsColumns(t *testing.T) {
 	}{
 		{nil, []string{"Db: exports", "files changed", "scripts/start.sh", "by its restart", "the value"}},
 		{
-			theme.Plain().Speaking(diag.French),
+			theme.Plain().WithLanguage(diag.French),
 			[]string{"Db : exports", "des fichiers ont", "modification de", "la valeur"},
 		},
 	} {

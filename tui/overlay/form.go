@@ -260,7 +260,8 @@ func (f *Form) updateEdit(msg tea.Msg) {
 // filterChoices keeps the choices whose value or detail contains the input, and resets the selection.
 func (e *fieldEdit) filterChoices(t *theme.Theme) {
 	e.choices = slices.DeleteFunc(slices.Clone(e.Choices), func(c Choice) bool {
-		return !strings.Contains(Bare(c.Value+" "+t.Translate(c.Detail)), Bare(e.input.Text))
+		return !strings.Contains(NormalizeForSearch(c.Value+" "+t.Translate(c.Detail)),
+			NormalizeForSearch(e.input.Text))
 	})
 	e.list = widget.List{Len: len(e.choices)}
 	e.picked = false
@@ -324,8 +325,8 @@ func (f *Form) Actions() []pane.Action {
 }
 
 // plainText lists the rows by number, or the choices of the field that is being edited.
-func (f *Form) plainText() Heard {
-	h := Heard{Lines: append([]i18n.Text{f.title}, f.content.Lines...), Field: true}
+func (f *Form) plainText() PlainText {
+	h := PlainText{Lines: append([]i18n.Text{f.title}, f.content.Lines...), Field: true}
 
 	if e := f.edit; e != nil {
 		h.Lines = append(h.Lines, i18n.Textf("%s  %s", e.Label, e.Hint))

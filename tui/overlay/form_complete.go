@@ -19,7 +19,8 @@ func (e *fieldEdit) expandAbbreviations(typed string) string {
 
 	return listItemPattern.ReplaceAllStringFunc(typed, func(word string) string {
 		found := slices.DeleteFunc(slices.Clone(e.Choices), func(c Choice) bool {
-			return !strings.HasPrefix(Bare(strings.TrimPrefix(c.Value, "/")), Bare(strings.TrimPrefix(word, "/")))
+			return !strings.HasPrefix(NormalizeForSearch(strings.TrimPrefix(c.Value, "/")),
+				NormalizeForSearch(strings.TrimPrefix(word, "/")))
 		})
 		if len(found) != 1 || strings.Contains(found[0].Value, " ") {
 			return word

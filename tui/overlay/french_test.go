@@ -16,7 +16,7 @@ func TestOAnswersYesOnlyInFrench(t *testing.T) {
 			return nil
 		}}).(*Dialog)
 
-		d.setLanguage(theme.Plain().Speaking(lang))
+		d.setLanguage(theme.Plain().WithLanguage(lang))
 		d.handleKey("y")
 		d.handleKey("o")
 		d.handleLine("o")

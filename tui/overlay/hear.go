@@ -11,8 +11,8 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// Heard is the text form of an overlay, for the plain mode.
-type Heard struct {
+// PlainText is the text form of an overlay, for the plain mode.
+type PlainText struct {
 	Lines []i18n.Text // the title is first
 	// Options are the choices. The user selects one by its key, or by its number if it has no key.
 	Options []pane.Action
@@ -23,12 +23,13 @@ type Heard struct {
 
 // plainOverlay is an overlay that provides its own text for the plain mode, and handles the lines that the user types.
 type plainOverlay interface {
-	plainText() Heard
+	plainText() PlainText
 	handleLine(line string) (intents []pane.Intent, done bool)
 }
 
-// Hear returns the text form of an overlay. If the overlay does not provide one, the text is taken from its drawing.
-func Hear(o Overlay, t *theme.Theme) Heard {
+// PlainTextOf returns the text form of an overlay. If the overlay does not provide one, the text is taken from its
+// drawing.
+func PlainTextOf(o Overlay, t *theme.Theme) PlainText {
 	if a, ok := o.(plainOverlay); ok {
 		return a.plainText()
 	}
@@ -37,7 +38,7 @@ func Hear(o Overlay, t *theme.Theme) Heard {
 	g := cell.New(area.W, area.H)
 	o.Draw(g, pane.Frame{Theme: t})
 
-	return Heard{Lines: i18n.RawAll(Lines(g)), Options: o.Actions()}
+	return PlainText{Lines: i18n.RawAll(Lines(g)), Options: o.Actions()}
 }
 
 // Answer sends a typed line to an overlay. done is true if the overlay closes.
@@ -93,8 +94,8 @@ func Lines(g *cell.Grid) []string {
 }
 
 // plainText returns the title, the text and the options.
-func (d *Dialog) plainText() Heard {
-	return Heard{Lines: append([]i18n.Text{d.title}, i18n.RawAll(d.lines)...), Options: d.options}
+func (d *Dialog) plainText() PlainText {
+	return PlainText{Lines: append([]i18n.Text{d.title}, i18n.RawAll(d.lines)...), Options: d.options}
 }
 
 // handleLine runs the option that the line selects. An empty line cancels the dialog.
@@ -109,8 +110,8 @@ func (d *Dialog) handleLine(line string) ([]pane.Intent, bool) {
 }
 
 // plainText returns the question, its hint and the proposed answer.
-func (p *Prompt) plainText() Heard {
-	return Heard{Lines: []i18n.Text{p.ask.Title, p.ask.Hint}, Field: true, Text: p.ask.Text}
+func (p *Prompt) plainText() PlainText {
+	return PlainText{Lines: []i18n.Text{p.ask.Title, p.ask.Hint}, Field: true, Text: p.ask.Text}
 }
 
 // handleLine submits the line as the answer. An empty line submits the proposed answer, or cancels the prompt if there
@@ -128,8 +129,8 @@ func (p *Prompt) handleLine(line string) ([]pane.Intent, bool) {
 }
 
 // plainText returns the title and the non-empty rows.
-func (p *Page) plainText() Heard {
-	h := Heard{Lines: []i18n.Text{p.title}}
+func (p *Page) plainText() PlainText {
+	h := PlainText{Lines: []i18n.Text{p.title}}
 	for _, l := range p.rows {
 		if text := strings.TrimRight(l.key+"  "+l.text, " "); text != "" {
 			h.Lines = append(h.Lines, i18n.Raw(strings.TrimPrefix(text, "  ")))
@@ -142,9 +143,9 @@ func (p *Page) plainText() Heard {
 func (p *Page) handleLine(string) ([]pane.Intent, bool) { return nil, true }
 
 // plainText lists the matching items.
-func (p *Palette) plainText() Heard {
+func (p *Palette) plainText() PlainText {
 	const limit = 20
-	h := Heard{Lines: []i18n.Text{p.title, p.hint}, Field: true}
+	h := PlainText{Lines: []i18n.Text{p.title, p.hint}, Field: true}
 	for _, it := range p.matches[:min(len(p.matches), limit)] {
 		h.Options = append(h.Options, pane.Action{Title: i18n.Join("  ", it.Title, it.Detail), Off: it.Off})
 	}
@@ -175,8 +176,8 @@ func (p *Palette) handleLine(line string) ([]pane.Intent, bool) {
 }
 
 // plainText lists the actions that can follow the leader key.
-func (l *Leader) plainText() Heard {
-	return Heard{Lines: []i18n.Text{"then press"}, Options: l.actions}
+func (l *Leader) plainText() PlainText {
+	return PlainText{Lines: []i18n.Text{"then press"}, Options: l.actions}
 }
 
 // handleLine runs the action with the typed key, if there is one, and closes the list.
@@ -186,8 +187,8 @@ func (l *Leader) handleLine(line string) ([]pane.Intent, bool) {
 }
 
 // plainText describes the selected alternative, and lists the other alternatives and the actions as options.
-func (p *Preview) plainText() Heard {
-	h := Heard{Lines: []i18n.Text{p.preview.Title, p.preview.Hint}}
+func (p *Preview) plainText() PlainText {
+	h := PlainText{Lines: []i18n.Text{p.preview.Title, p.preview.Hint}}
 	for i, s := range p.preview.Sights {
 		h.Options = append(h.Options, pane.Action{Title: i18n.Join("  ", s.Title, s.Detail)})
 

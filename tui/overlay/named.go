@@ -78,8 +78,8 @@ func (n *Named) Draw(g *cell.Grid, f pane.Frame) {
 }
 
 // plainText returns the text of the dialog, followed by the request to type the name.
-func (n *Named) plainText() Heard {
-	return Heard{Lines: append(n.Dialog.plainText().Lines, n.options[0].Title), Field: true}
+func (n *Named) plainText() PlainText {
+	return PlainText{Lines: append(n.Dialog.plainText().Lines, n.options[0].Title), Field: true}
 }
 
 // handleLine submits the line as the name. An empty line cancels the dialog.

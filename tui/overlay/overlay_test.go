@@ -481,7 +481,7 @@ func TestLayersFitEverywhere(t *testing.T) {
 				Help(contexts()), leader(),
 				NewPreview(pane.Preview{
 					Title:  "Changes",
-					Sights: []pane.Sight{{Title: "a", Rows: func() []text.Row { return nil }}},
+					Sights: []pane.PreviewItem{{Title: "a", Rows: func() []text.Row { return nil }}},
 				}),
 			} {
 				for _, key := range []string{"", "down", "pgdown", "j", "up"} {

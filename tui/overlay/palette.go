@@ -63,8 +63,8 @@ func NewPalette(sources []Source, text string) *Palette {
 	return p
 }
 
-// NewChoiceOf returns a searchable list of items.
-func NewChoiceOf(title i18n.Text, items []Item) *Palette {
+// NewSearchList returns a searchable list of items.
+func NewSearchList(title i18n.Text, items []Item) *Palette {
 	p := &Palette{title: title, hint: "type to search", sources: []Source{{
 		Hint:  "No matches.",
 		Items: func(string) []Item { return items },
@@ -133,10 +133,10 @@ func (p *Palette) matchItems(query string, items []Item) {
 		found[m.Index] = true
 	}
 
-	bare := Bare(query)
+	bare := NormalizeForSearch(query)
 	none := len(p.matches) == 0
 	for _, m := range fuzzy.Find(query, english) {
-		if !found[m.Index] && (none || strings.Contains(Bare(m.Str), bare)) {
+		if !found[m.Index] && (none || strings.Contains(NormalizeForSearch(m.Str), bare)) {
 			p.matches = append(p.matches, paletteMatch{
 				Item:       items[m.Index],
 				shownTitle: p.translateText(items[m.Index].Title),
@@ -146,7 +146,8 @@ func (p *Palette) matchItems(query string, items []Item) {
 
 	var whole, scattered []paletteMatch
 	for _, h := range p.matches {
-		if strings.Contains(Bare(h.shownTitle), bare) || strings.Contains(Bare(h.Title.String()), bare) {
+		if strings.Contains(NormalizeForSearch(h.shownTitle), bare) ||
+			strings.Contains(NormalizeForSearch(h.Title.String()), bare) {
 			whole = append(whole, h)
 		} else {
 			scattered = append(scattered, h)
@@ -165,7 +166,7 @@ func (p *Palette) Update(msg tea.Msg) ([]pane.Intent, bool) {
 		p.input.Update(msg)
 		p.refreshMatches()
 	case tea.MouseWheelMsg:
-		p.list.Scroll(pane.Wheel(msg))
+		p.list.Scroll(pane.WheelRows(msg))
 	case tea.MouseClickMsg:
 		if p.list.Click(msg.Y - 3) {
 			return p.chooseSelected()
@@ -248,7 +249,7 @@ func (p *Palette) Draw(g *cell.Grid, f pane.Frame) {
 	rows := in.Sub(cell.Rect{Y: 2, W: w, H: h - 2})
 
 	if len(p.matches) == 0 {
-		rows.Put(1, 0, cell.Cut(t.Translate(pane.First(s.Hint, "No matches.")), w-2, t.Glyphs().Ellipsis),
+		rows.Put(1, 0, cell.Cut(t.Translate(pane.FirstReason(s.Hint, "No matches.")), w-2, t.Glyphs().Ellipsis),
 			t.Style(theme.Muted))
 		return
 	}

@@ -39,7 +39,7 @@ func (p *Preview) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	case tea.KeyPressMsg:
 		return p.handleKey(msg.String())
 	case tea.MouseWheelMsg:
-		p.scrollChanges(pane.Wheel(msg))
+		p.scrollChanges(pane.WheelRows(msg))
 	case tea.MouseClickMsg:
 		p.list.Click(msg.Y - 1 - p.hintHeight())
 	}
@@ -82,7 +82,7 @@ func (p *Preview) scrollChanges(by int) { p.top = max(0, min(p.top+by, len(p.row
 
 // Actions returns the actions of the preview.
 func (p *Preview) Actions() []pane.Action {
-	accept := pane.First(p.preview.Accept, "Restore it")
+	accept := pane.FirstReason(p.preview.Accept, "Restore it")
 	return append([]pane.Action{
 		{
 			ID:    "preview.take",
@@ -148,7 +148,7 @@ const (
 )
 
 // rowsOf returns the sentences of an alternative, wrapped to a width, followed by the rows of its diff.
-func rowsOf(s pane.Sight, t *theme.Theme, w int) (rows []text.Row) {
+func rowsOf(s pane.PreviewItem, t *theme.Theme, w int) (rows []text.Row) {
 	add := func(sign byte, first string, sentences []i18n.Text) {
 		for _, sentence := range sentences {
 			for i, line := range cell.Wrap(t.Translate(sentence), max(w-4, 10)) {

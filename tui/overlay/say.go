@@ -7,9 +7,9 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// Speak sets the language of an overlay. It must be called before the overlay opens, because its size depends on the
-// text. Overlays whose size does not depend on the text ignore it.
-func Speak(o Overlay, t *theme.Theme) {
+// SetLanguage sets the language of an overlay. It must be called before the overlay opens, because its size depends on
+// the text. Overlays whose size does not depend on the text ignore it.
+func SetLanguage(o Overlay, t *theme.Theme) {
 	if s, ok := o.(interface{ setLanguage(t *theme.Theme) }); ok {
 		s.setLanguage(t)
 	}
@@ -53,8 +53,8 @@ var unaccented = strings.NewReplacer(
 	"i", "ï", "i", "ô", "o", "ù", "u", "û", "u", "É", "E", "À", "A", "Ê", "E",
 )
 
-// Bare returns a text in lower case without accents, for searches.
-func Bare(s string) string { return strings.ToLower(unaccented.Replace(s)) }
+// NormalizeForSearch returns a text in lower case without accents, for searches.
+func NormalizeForSearch(s string) string { return strings.ToLower(unaccented.Replace(s)) }
 
 // originalOffsets converts byte offsets in the unaccented text to the set of the corresponding offsets in the original
 // text.

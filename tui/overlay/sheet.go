@@ -127,7 +127,7 @@ func (p *Page) Update(msg tea.Msg) ([]pane.Intent, bool) {
 			return pane.PressInMenu(p.amendedActions, key)
 		}
 	case tea.MouseWheelMsg:
-		p.list.Scroll(pane.Wheel(msg))
+		p.list.Scroll(pane.WheelRows(msg))
 	}
 
 	return nil, false

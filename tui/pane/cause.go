@@ -27,7 +27,7 @@ const CauseTitle i18n.Text = "Open the recipe where it failed"
 // RecipeFailed reports whether the current state of an instance is a failure of its recipe or its service.
 func RecipeFailed(s manager.Status) bool {
 	isObserved := !s.Unknown && s.Unreachable == nil
-	hasFailed := !s.Machine && s.Failure != nil && explain.Failing(s)
+	hasFailed := !s.Machine && s.Failure != nil && explain.IsFailing(s)
 
 	return hasFailed && isObserved
 }
@@ -94,7 +94,7 @@ func (r Recipe) Cause(f *lifecycle.Failure) (place Open, found bool) {
 		return Open{File: r.paths[f.Cause.File], Line: f.Cause.Line}, true
 	}
 
-	place, found = r.Named(f.Cause.Output)
+	place, found = r.FindPlace(f.Cause.Output)
 	if found {
 		return place, true
 	}
@@ -141,9 +141,9 @@ func (r Recipe) findSetting(keys []string) (Open, bool) {
 // "a.js:7" (most others).
 var fileAndLine = regexp.MustCompile(`([^\s"'(:]+)(?:: line |: |", line |:)(\d+)`)
 
-// Named returns the first place in the recipe that a line of output names. For a rendered template the result has no
-// line number, because loops in the template shift the lines.
-func (r Recipe) Named(output string) (Open, bool) {
+// FindPlace returns the first place in the recipe that a line of output names. For a rendered template the result has
+// no line number, because loops in the template shift the lines.
+func (r Recipe) FindPlace(output string) (Open, bool) {
 	for _, m := range fileAndLine.FindAllStringSubmatch(output, -1) {
 		named := path.Clean("/" + m[1])
 		best := ""

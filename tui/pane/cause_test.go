@@ -16,7 +16,7 @@ func TestNamed(t *testing.T) {
 		"/usr/lib/node/other/app.js:3":                              {},
 		"listening on 10.0.0.1:8080":                                {},
 	} {
-		if got, _ := r.Named(output); got != want {
+		if got, _ := r.FindPlace(output); got != want {
 			t.Errorf("%q names %+v, want %+v", output, got, want)
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Clock formats virtual time: 7.5s, 2m07.5s, 1h02m03s.
-func Clock(d time.Duration) string {
+// FormatClock formats virtual time: 7.5s, 2m07.5s, 1h02m03s.
+func FormatClock(d time.Duration) string {
 	switch {
 	case d < time.Minute:
 		return fmt.Sprintf("%.1fs", d.Seconds())

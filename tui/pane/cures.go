@@ -70,8 +70,8 @@ func (c *Fixes) isValidFor(snap *workspace.Snapshot, p diag.Problem) bool {
 	return sameProblems && snap.Result.SameFiles(c.snap.Result) && snap.Result.App.Alike(c.snap.Result.App)
 }
 
-// Cured returns the intents that apply the only fix of a problem, or that ask the user to choose among several.
-func Cured(fixes []diag.Fix, lang diag.Language) []Intent {
+// OfferFixes returns the intents that apply the only fix of a problem, or that ask the user to choose among several.
+func OfferFixes(fixes []diag.Fix, lang diag.Language) []Intent {
 	switch len(fixes) {
 	case 0:
 		return nil

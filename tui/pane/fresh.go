@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// Fresh returns the requested name if it is free. Otherwise it returns the first free name that differs from it in the
-// trailing number.
-func Fresh(request string, isTaken func(name string) bool) string {
+// UniqueName returns the requested name if it is free. Otherwise it returns the first free name that differs from it in
+// the trailing number.
+func UniqueName(request string, isTaken func(name string) bool) string {
 	if !isTaken(request) {
 		return request
 	}

@@ -33,10 +33,10 @@ type (
 		File, Text string
 		Act        int
 	}
-	// Past asks the editor to list earlier versions of the current file.
-	Past struct{}
-	// Manner contains the user's editing preferences.
-	Manner struct {
+	// ShowFileHistory asks the editor to list earlier versions of the current file.
+	ShowFileHistory struct{}
+	// EditorSettings contains the user's editing preferences.
+	EditorSettings struct {
 		Wrap bool // wrap long lines
 		Vim  bool // vim keys
 	}
@@ -51,17 +51,17 @@ type (
 	Saved struct{ File, Text string }
 )
 
-// Stated is a pane with text for the left of the status bar, such as "Ln 13 Col 12".
-type Stated interface{ State() i18n.Text }
+// StateProvider is a pane with text for the left of the status bar, such as "Ln 13 Col 12".
+type StateProvider interface{ State() i18n.Text }
 
-// Noted is a pane with a note at the right of its title, such as "zoom 2".
-type Noted interface{ Note() i18n.Text }
+// NoteProvider is a pane with a note at the right of its title, such as "zoom 2".
+type NoteProvider interface{ Note() i18n.Text }
 
-// Located is a pane with a cursor or selection in a file.
-type Located interface{ Place() source.Place }
+// PlaceProvider is a pane with a cursor or selection in a file.
+type PlaceProvider interface{ Place() source.Place }
 
-// Wheel returns how many rows a mouse wheel event scrolls: 3 downwards, -3 upwards, and 0 in other directions.
-func Wheel(m tea.MouseWheelMsg) int {
+// WheelRows returns how many rows a mouse wheel event scrolls: 3 downwards, -3 upwards, and 0 in other directions.
+func WheelRows(m tea.MouseWheelMsg) int {
 	switch m.Button {
 	case tea.MouseWheelUp:
 		return -3

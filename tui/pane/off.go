@@ -5,8 +5,8 @@ import "github.com/roboconf/workbench/internal/i18n"
 // NothingRuns explains why an action needs a run. A deployment may be running without being open.
 const NothingRuns i18n.Text = "no run is open; press F5"
 
-// First returns the first reason that is not empty.
-func First(reasons ...i18n.Text) i18n.Text {
+// FirstReason returns the first reason that is not empty.
+func FirstReason(reasons ...i18n.Text) i18n.Text {
 	for _, r := range reasons {
 		if r != "" {
 			return r

@@ -84,9 +84,9 @@ type (
 	Select struct{ Instance, Type string }
 	// Edited reports that the text of a file changed in the editor.
 	Edited struct{ File, Text string }
-	// Turned reports that an undo or redo in the editor affected one file of a change to several files. The root then
-	// updates the other files.
-	Turned struct {
+	// UndoToggled reports that an undo or redo in the editor affected one file of a change to several files. The root
+	// then updates the other files.
+	UndoToggled struct {
 		Act int
 		On  bool // true for redo, false for undo
 	}
@@ -159,8 +159,8 @@ type (
 		// Cause is the intent that opens the place of the problem. It may be nil.
 		Cause Intent
 	}
-	// Taken reports that the pane handled a key without any request. The root then does not handle Esc itself.
-	Taken struct{}
+	// KeyHandled reports that the pane handled a key without any request. The root then does not handle Esc itself.
+	KeyHandled struct{}
 	// Choose opens a dialog with options. Enter chooses the option with the index At, and so does the key named by
 	// Again. Esc cancels.
 	Choose struct {
@@ -180,10 +180,10 @@ type (
 	Travel struct{ Entry int }
 	// Compare shows the differences between two entries of the trace; a negative To is the present.
 	Compare struct{ From, To int }
-	// Copies adds a copy of an instance, with everything below it, to the text and to a running simulation.
-	Copies struct{ Path, Name string }
-	// Deletes removes an instance, with everything below it, from the text and from a running simulation.
-	Deletes struct{ Path string }
+	// CopyInstance adds a copy of an instance, with everything below it, to the text and to a running simulation.
+	CopyInstance struct{ Path, Name string }
+	// DeleteInstance removes an instance, with everything below it, from the text and from a running simulation.
+	DeleteInstance struct{ Path string }
 )
 
 // Press runs the action that is bound to key and returns its intents. For a disabled action it returns a status message

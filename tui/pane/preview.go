@@ -12,13 +12,13 @@ type Preview struct {
 	Hint i18n.Text
 	// Accept is the title of the Enter key. It is empty if Enter restores a text.
 	Accept i18n.Text
-	Sights []Sight
+	Sights []PreviewItem
 	// Options are actions that apply to all items. Their keys are letters.
 	Options []Action
 }
 
-// Sight is one item of a Preview: an alternative text or a part of a change.
-type Sight struct {
+// PreviewItem is one item of a Preview: an alternative text or a part of a change.
+type PreviewItem struct {
 	Title, Detail i18n.Text
 	// Cautions and Notes are sentences above the rows.
 	Cautions, Notes []i18n.Text

@@ -55,8 +55,8 @@ func (p Project) FileOf(snap *workspace.Snapshot, component string, f traceback.
 	return p.Files.Resolve(f, path.Join(p.Model, snap.Result.Base, "graph", component))
 }
 
-// Named returns the place in the user's code that a line of a component's output refers to.
-func (p Project) Named(snap *workspace.Snapshot, component, text string) (place Open, found bool) {
+// FindPlace returns the place in the user's code that a line of a component's output refers to.
+func (p Project) FindPlace(snap *workspace.Snapshot, component, text string) (place Open, found bool) {
 	f, hasFrame := traceback.Find(text)
 	if !hasFrame {
 		return place, false
@@ -71,10 +71,10 @@ func (p Project) Named(snap *workspace.Snapshot, component, text string) (place 
 	return Open{File: inner, Line: f.Line}, file != ""
 }
 
-// Innermost looks at the traceback that contains the log line with the index around. It returns the place of the
+// InnermostFrame looks at the traceback that contains the log line with the index around. It returns the place of the
 // innermost frame in the user's code, and the index of the log line that names it. If there is no such frame, it
 // returns an empty place and around.
-func (p Project) Innermost(snap *workspace.Snapshot, v *live.View, around int) (innermost Open, lineIndex int) {
+func (p Project) InnermostFrame(snap *workspace.Snapshot, v *live.View, around int) (innermost Open, lineIndex int) {
 	s, _ := v.StatusOrOriginal(v.Log.At(around).Path)
 	lineIndex = around
 
@@ -85,7 +85,7 @@ func (p Project) Innermost(snap *workspace.Snapshot, v *live.View, around int) (
 			continue
 		}
 
-		if place, inUserCode := p.Named(snap, s.Component, line.Text); inUserCode {
+		if place, inUserCode := p.FindPlace(snap, s.Component, line.Text); inUserCode {
 			f, _ := traceback.Find(line.Text)
 			innermost = place
 			lineIndex = k

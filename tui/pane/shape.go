@@ -10,12 +10,12 @@ import (
 // The intents that change the model in its text. The root applies each as one undo step, selects the result, and
 // updates a running simulation.
 type (
-	// Adds adds an instance of a component below Parent, or a root instance if Parent is empty.
-	Adds struct{ Parent, Component, Name string }
-	// Enlists adds an entry to a list of a component, such as "Tomcat.ip" to its "imports".
-	Enlists struct{ Component, List, Entry string }
-	// Renames asks for a new name of an instance or a type, then changes it everywhere.
-	Renames struct{ Instance, Type string }
+	// AddInstance adds an instance of a component below Parent, or a root instance if Parent is empty.
+	AddInstance struct{ Parent, Component, Name string }
+	// AddListEntry adds an entry to a list of a component, such as "Tomcat.ip" to its "imports".
+	AddListEntry struct{ Component, List, Entry string }
+	// RenameObject asks for a new name of an instance or a type, then changes it everywhere.
+	RenameObject struct{ Instance, Type string }
 )
 
 // Pick opens a searchable list; Esc cancels.

@@ -55,13 +55,13 @@ func InstanceStyle(t *theme.Theme, s manager.Status) StateStyle {
 	case s.Unreachable != nil && !s.Machine:
 		style.Glyph = g.Unreachable
 		style.Role = theme.StateProblem
-	case explain.Failing(s) && !s.State.Transitive(), RecipeFailed(s), JobRetries(s):
+	case explain.IsFailing(s) && !s.State.Transitive(), RecipeFailed(s), JobRetries(s):
 		style.Glyph = g.Problem
 		style.Role = theme.StateProblem
 	case len(s.Draining) > 0:
 		style.Glyph = g.Moving
 		style.Role = theme.StateMoving
-	case started && explain.Needs(s) != message.UpToDate:
+	case started && explain.NeededUpgrade(s) != message.UpToDate:
 		style.Glyph = g.Outdated
 		style.Role = theme.Warning
 	case started && len(s.UsesUnreachable) > 0:
@@ -84,10 +84,10 @@ func Reason(t *theme.Theme, p *explain.Present, s manager.Status) string {
 	return t.TranslatePlain(p.Summary(s).Reason())
 }
 
-// Works reports whether an instance is started and reachable, and has not failed.
-func Works(s manager.Status) bool {
+// IsWorking reports whether an instance is started and reachable, and has not failed.
+func IsWorking(s manager.Status) bool {
 	isObserved := s.Unreachable == nil && !s.Unknown
-	return s.State == lifecycle.DeployedStarted && isObserved && !explain.Failing(s)
+	return s.State == lifecycle.DeployedStarted && isObserved && !explain.IsFailing(s)
 }
 
 // StyleByName returns the appearance of a state, given its name in a trace. The empty name stands for a removed

@@ -36,7 +36,7 @@ func (t Target) Actions(id string) []Action {
 			ID:    id + "." + name,
 			Key:   key,
 			Title: title,
-			Off:   First(t.Off, off),
+			Off:   FirstReason(t.Off, off),
 			Brief: briefs[name],
 			Do:    func() []Intent { return intents },
 		}
@@ -78,7 +78,7 @@ func (t Target) briefTitles(s manager.Status) map[string]i18n.Text {
 	switch {
 	case t.View == nil || !t.View.Real || t.Off != "":
 		return nil
-	case !Works(s):
+	case !IsWorking(s):
 		return map[string]i18n.Text{
 			"why": "[[key]]why", "start": "[[key]]start", "log": "[[key]]logs", "outside": "[[key]]editor",
 		}
@@ -90,9 +90,9 @@ func (t Target) briefTitles(s manager.Status) map[string]i18n.Text {
 	}
 }
 
-// OrCause returns the action usual. If the recipe of the instance has failed, the action is changed to open the cause
-// of the failure.
-func (t Target) OrCause(usual Action) Action {
+// WithCauseIfFailed returns the action usual. If the recipe of the instance has failed, the action is changed to open
+// the cause of the failure.
+func (t Target) WithCauseIfFailed(usual Action) Action {
 	if s, _ := t.View.Status(t.Path); t.Off == "" && RecipeFailed(s) {
 		usual.Title = CauseTitle
 		usual.Off = ""

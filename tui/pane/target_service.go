@@ -68,7 +68,7 @@ func (t Target) serviceIntents() map[string]Intent {
 
 		ops["deploy"] = append(ops["deploy"], deploy)
 
-		if Works(s) {
+		if IsWorking(s) {
 			working = append(working, s.Path)
 		} else if RecipeFailed(s) && s.State != lifecycle.NotDeployed {
 			broken = append(broken, s.Path)

@@ -67,10 +67,10 @@ func get(ctx context.Context, url, language string, read func(*http.Response) er
 	return read(response)
 }
 
-// During calls get at a fixed rate for the duration d, and waits for all calls to return. usualLatency is how long one
+// Measure calls get at a fixed rate for the duration d, and waits for all calls to return. usualLatency is how long one
 // request normally takes. It limits the rate, because overloading a program with a single worker would look like an
 // outage.
-func During(ctx context.Context, d, usualLatency time.Duration, get func() error) (r Result) {
+func Measure(ctx context.Context, d, usualLatency time.Duration, get func() error) (r Result) {
 	period := min(d, max(shortestPeriod, 3*usualLatency))
 	responses := make([]struct {
 		took time.Duration

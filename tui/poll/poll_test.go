@@ -17,7 +17,7 @@ func TestOutageIsMeasured(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
-			r := During(t.Context(), 5*time.Second, 0, func() error {
+			r := Measure(t.Context(), 5*time.Second, 0, func() error {
 				if at := time.Since(began); at >= time.Second && at < end {
 					return io.EOF
 				}

@@ -39,7 +39,7 @@ func (t *Turns) Next(v *live.View) (path string) {
 
 	t.awaited = map[string]time.Time{}
 	for _, s := range v.Statuses {
-		if s.Path == path || (strings.HasPrefix(s.Path, path+"/") && pane.Works(s)) {
+		if s.Path == path || (strings.HasPrefix(s.Path, path+"/") && pane.IsWorking(s)) {
 			t.awaited[s.Path] = s.Since
 		}
 	}
@@ -48,7 +48,7 @@ func (t *Turns) Next(v *live.View) (path string) {
 	t.deadline = 0
 	for _, s := range v.Statuses {
 		for _, i := range s.Imports {
-			if _, awaited := t.awaited[i.Path]; awaited && pane.Works(s) && !s.Job {
+			if _, awaited := t.awaited[i.Path]; awaited && pane.IsWorking(s) && !s.Job {
 				t.imports = append(t.imports, importLink{s.Path, i.Path})
 			}
 		}
@@ -57,11 +57,11 @@ func (t *Turns) Next(v *live.View) (path string) {
 	return path
 }
 
-// Back reports whether the replica that was restarted last works again, and its importers have applied that. If the
-// caller should stop waiting, stopReason says why.
-func (t *Turns) Back(v *live.View) (recovered bool, stopReason i18n.Text) {
+// CheckRecovered reports whether the replica that was restarted last works again, and its importers have applied that.
+// If the caller should stop waiting, stopReason says why.
+func (t *Turns) CheckRecovered(v *live.View) (recovered bool, stopReason i18n.Text) {
 	for path, before := range t.awaited {
-		if s, _ := v.Status(path); !pane.Works(s) || s.Restarting || s.Since.Equal(before) {
+		if s, _ := v.Status(path); !pane.IsWorking(s) || s.Restarting || s.Since.Equal(before) {
 			return false, ""
 		}
 	}
@@ -84,7 +84,7 @@ func (t *Turns) Back(v *live.View) (recovered bool, stopReason i18n.Text) {
 		s, exists := v.Status(l.importer)
 		hasImport := slices.ContainsFunc(s.Imports, func(i message.Import) bool { return i.Path == l.exporter })
 		switch {
-		case !exists, hasImport && pane.Works(s) && !s.UpdateFailed():
+		case !exists, hasImport && pane.IsWorking(s) && !s.UpdateFailed():
 			// The importer is gone, or it uses the replica again.
 		case s.UpdateFailed(), v.Now >= t.deadline:
 			return false, i18n.Textf("stopped: %s has not taken %s back", l.importer, l.exporter)

@@ -40,9 +40,9 @@ type Screen struct {
 // cursorStyle is 0 for a hidden cursor, and otherwise the number by which terminals identify the style.
 type cursorStyle int
 
-// Over returns a screen that writes to the terminal out. env is the environment of the program. requestRedraw is called
+// New returns a screen that writes to the terminal out. env is the environment of the program. requestRedraw is called
 // on its own goroutine when the frame must be drawn again.
-func Over(out io.Writer, env []string, requestRedraw func()) *Screen {
+func New(out io.Writer, env []string, requestRedraw func()) *Screen {
 	s := &Screen{out: out, requestRedraw: requestRedraw, shownFrame: cell.New(0, 0)}
 	s.renderer = uv.NewTerminalRenderer(&s.rendered, env)
 	return s
@@ -217,8 +217,8 @@ func (s *Screen) Invalidate() {
 	s.invalidated = true
 }
 
-// Hear records the capabilities of the terminal that a message reports, such as its colour profile.
-func (s *Screen) Hear(msg tea.Msg) {
+// ObserveCapabilities records the capabilities of the terminal that a message reports, such as its colour profile.
+func (s *Screen) ObserveCapabilities(msg tea.Msg) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 

@@ -28,8 +28,8 @@ type glass struct {
 func open(t *testing.T, w, h int) *glass {
 	g := &glass{t: t, Emulator: vt.NewEmulator(w, h), again: make(chan struct{}, 1)}
 	go func() { _, _ = io.Copy(io.Discard, g.Emulator) }() // discard the answers of the terminal
-	g.s = Over(g.Emulator, []string{"TERM=xterm-256color"}, func() { g.again <- struct{}{} })
-	g.s.Hear(tea.ColorProfileMsg{Profile: colorprofile.TrueColor})
+	g.s = New(g.Emulator, []string{"TERM=xterm-256color"}, func() { g.again <- struct{}{} })
+	g.s.ObserveCapabilities(tea.ColorProfileMsg{Profile: colorprofile.TrueColor})
 	return g
 }
 
@@ -179,7 +179,7 @@ func TestModesWaitForTheEndOfASuspension(t *testing.T) {
 		},
 	} {
 		var out strings.Builder
-		s := Over(&out, nil, func() {})
+		s := New(&out, nil, func() {})
 		s.Suspend(func() {})
 		if _, err := s.Write([]byte(ansi.SetModeMouseButtonEvent)); err != nil || out.Len() > 0 {
 			t.Errorf("the shell gets %q, %v", out.String(), err)
@@ -194,8 +194,8 @@ func TestModesWaitForTheEndOfASuspension(t *testing.T) {
 // Showing the same frame again writes nothing.
 func TestTheSameFrameWritesNothing(t *testing.T) {
 	var out strings.Builder
-	s := Over(&out, nil, func() {})
-	s.Hear(tea.ColorProfileMsg{Profile: colorprofile.ANSI})
+	s := New(&out, nil, func() {})
+	s.ObserveCapabilities(tea.ColorProfileMsg{Profile: colorprofile.ANSI})
 
 	g := cell.New(20, 4)
 	g.Put(0, 0, "a frame", cell.Style{})

@@ -14,10 +14,10 @@ func (s *Session) Branch(world World, app *model.Application) *Session {
 	return branch
 }
 
-// Again returns a function that creates worlds with the same history as this session. The history is replayed up to an
-// entry of the trace, or up to now if entry is negative. fresh creates a world in its initial state. The returned
+// Replayer returns a function that creates worlds with the same history as this session. The history is replayed up to
+// an entry of the trace, or up to now if entry is negative. fresh creates a world in its initial state. The returned
 // function may be slow, and can be called from any goroutine. This session does not change.
-func (s *Session) Again(fresh func() World, entry int) func() World {
+func (s *Session) Replayer(fresh func() World, entry int) func() World {
 	deeds := s.world.Deeds()
 	now := s.world.Now()
 	last := s.world.Trace().Len() - 1

@@ -22,8 +22,8 @@ func TestBranch(t *testing.T) {
 	rest(t, s)
 
 	before := s.View()
-	other := New(s.Again(world, started+1)(), app, 0)
-	if now := s.Again(world, -1)(); now.Now() != before.Now || now.Trace().Hash() != before.Trace.Hash() {
+	other := New(s.Replayer(world, started+1)(), app, 0)
+	if now := s.Replayer(world, -1)(); now.Now() != before.Now || now.Trace().Hash() != before.Trace.Hash() {
 		t.Errorf("the present again is at %v, not at %v", now.Now(), before.Now)
 	}
 

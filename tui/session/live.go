@@ -76,7 +76,7 @@ func (s *Session) Rehearse(fresh func() World, p *live.Plan) live.Work {
 		return nil
 	}
 
-	own, again := p.Own.(proposal), s.Again(fresh, -1)
+	own, again := p.Own.(proposal), s.Replayer(fresh, -1)
 	scene := rehearsal.Scene{
 		Fresh: func() rehearsal.World { return again().(rehearsal.World) },
 		Plan:  own.plan,
@@ -111,7 +111,9 @@ func (s *Session) Accept(p live.Plan) live.Work {
 func (s *Session) End() live.Work { return nil }
 
 // hasPendingRequest reports whether a request for an instance has not had its effect yet.
-func hasPendingRequest(s manager.Status) bool { return explain.Pending(s) || len(s.Draining) > 0 }
+func hasPendingRequest(s manager.Status) bool {
+	return explain.HasPendingRequest(s) || len(s.Draining) > 0
+}
 
 // speedText describes the speed of virtual time.
 func (s *Session) speedText() i18n.Text {

@@ -63,8 +63,8 @@ type World interface {
 // Leap is the virtual time that one Advance covers at maximum speed. Vigil is how long a run stays active after a fault
 // without other events, because a failed machine is only detected after missed heartbeats.
 const (
-	Leap  = 30 * time.Second
-	Vigil = 60 * time.Second
+	MaxSpeedStep     = 30 * time.Second
+	ActiveAfterFault = 60 * time.Second
 )
 
 // Session is one simulation. It belongs to the event loop of the terminal and is not safe for concurrent use.
@@ -150,7 +150,7 @@ func (s *Session) Break(f fault.Fault) error {
 		return err
 	}
 
-	s.activeUntil = s.world.Now() + Vigil
+	s.activeUntil = s.world.Now() + ActiveAfterFault
 	s.wake()
 	return nil
 }
@@ -185,7 +185,7 @@ func (s *Session) Advance(elapsed time.Duration) {
 	defer s.rollBackIfAborted()
 
 	if s.speed == 0 {
-		s.targetTime = s.world.Now() + Leap
+		s.targetTime = s.world.Now() + MaxSpeedStep
 	} else {
 		s.targetTime = max(s.targetTime, s.world.Now()) + time.Duration(float64(elapsed)*float64(s.speed))
 	}

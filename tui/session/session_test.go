@@ -118,7 +118,7 @@ func TestPace(t *testing.T) {
 	s.SetSpeed(0)
 	before = w.now
 	s.Advance(time.Millisecond)
-	if w.now != before+Leap || !s.Awake() {
+	if w.now != before+MaxSpeedStep || !s.Awake() {
 		t.Errorf("at full speed an instant takes %v, awake %v", w.now-before, s.Awake())
 	}
 }
@@ -187,7 +187,7 @@ func TestVigil(t *testing.T) {
 			t.Errorf("%s: at rest %v after a fault", speed, w.now)
 		}
 
-		w.now = Vigil
+		w.now = ActiveAfterFault
 		s.Advance(time.Second)
 		if s.Awake() {
 			t.Errorf("%s: awake %v after a fault", speed, w.now)

@@ -102,8 +102,8 @@ func checkBinding(actions []Action, binding KeyBinding) i18n.Text {
 	switch a := actions[i]; {
 	case binding.Key == "":
 		return ""
-	case Unsent(binding.Key) != "":
-		return i18n.Textf("%s cannot be the key of %s: %s", binding.Key, binding.ID, Unsent(binding.Key))
+	case UnusableKeyReason(binding.Key) != "":
+		return i18n.Textf("%s cannot be the key of %s: %s", binding.Key, binding.ID, UnusableKeyReason(binding.Key))
 	case binding.Key == "esc":
 		return i18n.Textf("esc always goes back: it cannot be the key of %s", binding.ID)
 	case !binding.Leader && a.Typing && len([]rune(binding.Key)) == 1:

@@ -52,8 +52,8 @@ var (
 	navigationKeys = []string{"left", "right", "up", "down", "home", "end", "pgup", "pgdown", "delete"}
 )
 
-// Unsent returns the reason why terminals or desktops do not forward a key, or "" if they forward it.
-func Unsent(key string) i18n.Text {
+// UnusableKeyReason returns the reason why terminals or desktops do not forward a key, or "" if they forward it.
+func UnusableKeyReason(key string) i18n.Text {
 	switch {
 	case key == "":
 		return "it is not a key"

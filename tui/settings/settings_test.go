@@ -105,7 +105,7 @@ func TestKeys(t *testing.T) {
 		"":             false,
 		"ctrl+f5":      false,
 	} {
-		if reason := Unsent(key); (reason == "") != sent {
+		if reason := UnusableKeyReason(key); (reason == "") != sent {
 			t.Errorf("%q is sent: %t (%s)", key, !sent, reason)
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// Speaking returns a copy of the theme with another language.
-func (t *Theme) Speaking(lang diag.Language) *Theme {
+// WithLanguage returns a copy of the theme with another language.
+func (t *Theme) WithLanguage(lang diag.Language) *Theme {
 	c := *t
 	c.lang = lang
 	return &c
@@ -33,5 +33,5 @@ func (t *Theme) TranslatePlain(text i18n.Text) string { return sanitize.Plain(t.
 // Colon returns the colon that separates two translated texts, with its spaces. French has a space before the colon.
 func (t *Theme) Colon() string { return t.Translate(": ") }
 
-// Speaks reports whether two themes have the same language, so that a layout can be reused.
-func (t *Theme) Speaks(other *Theme) bool { return t.Language() == other.Language() }
+// HasSameLanguage reports whether two themes have the same language, so that a layout can be reused.
+func (t *Theme) HasSameLanguage(other *Theme) bool { return t.Language() == other.Language() }

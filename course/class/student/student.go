@@ -144,7 +144,7 @@ func (c *Client) report(ctx context.Context) {
 
 		r, err = c.updateRecord(func(r *class.Record) {
 			if r.Code == sent.Code && r.Heard.Equal(sent.Heard) { // otherwise another terminal has newer information
-				r.Hear(time.Now(), reply)
+				r.ApplyReply(time.Now(), reply)
 			}
 		})
 	}
@@ -249,7 +249,7 @@ func (c *Client) Join(ctx context.Context, code class.Code, name string) error {
 	}
 
 	next.Membership = class.Membership{Key: next.Key, Name: name, Code: code, Heard: time.Now()}
-	next.Hear(time.Now(), c.exchange(ctx, code, next.Request(c.opts.Exercises)))
+	next.ApplyReply(time.Now(), c.exchange(ctx, code, next.Request(c.opts.Exercises)))
 
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -279,7 +279,7 @@ func (c *Client) Leave(ctx context.Context) (i18n.Text, error) {
 	switch {
 	case err != nil || !old.Joined():
 		return r.Words(), err
-	case c.exchange(ctx, old.Code, old.Farewell()).Verdict != class.Accepted:
+	case c.exchange(ctx, old.Code, old.LeaveRequest()).Verdict != class.Accepted:
 		return "you have left; the trainer did not answer, and still has your row", nil
 	}
 

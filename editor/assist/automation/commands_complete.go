@@ -63,7 +63,7 @@ func (comp *scriptCompleter) validator() func(langquery.Item) bool {
 
 // replaceFrom makes the next items replace the text from an offset of before to the end of the word at the cursor.
 func (comp *scriptCompleter) replaceFrom(offset int) {
-	comp.Over(comp.text, comp.spanFrom(offset), comp.at)
+	comp.SetReplaceSpan(comp.text, comp.spanFrom(offset), comp.at)
 }
 
 // collect adds the items for the place of the cursor.
@@ -418,7 +418,7 @@ func (comp *scriptCompleter) completeBulk(rest string, at int) {
 			if n := comp.countInstances(c.Name); n > 0 {
 				rank = 0
 			}
-			comp.Word(rank, langquery.KindComponent, c.Name, comp.graph.Installer(c), render.Prose(c.Doc))
+			comp.Word(rank, langquery.KindComponent, c.Name, comp.graph.Installer(c), render.EscapeMarkdown(c.Doc))
 		}
 
 		return

@@ -188,7 +188,7 @@ func (h *scriptHover) describeInstance(text string) {
 		default:
 			h.Add(locale.In(h.Language, msgRunsOn, render.Code(h.machineOf(path))))
 		}
-		h.Add(render.Prose(c.Doc))
+		h.Add(render.EscapeMarkdown(c.Doc))
 	}
 
 	first, _ := slices.BinarySearch(s.Paths, path+"/")
@@ -227,7 +227,7 @@ func componentText(p *project, name string) string {
 
 	var s render.Sheet
 	s.Add(locale.In(p.Language, msgIsComponent, render.Code(name), render.Code(graph.Installer(c))))
-	s.Add(render.Prose(c.Doc))
+	s.Add(render.EscapeMarkdown(c.Doc))
 	s.Add(locale.Count(p.Language, p.countInstances(name), msgInstanceCount, msgInstanceCountPlural))
 
 	return s.String()

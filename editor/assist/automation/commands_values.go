@@ -21,7 +21,7 @@ func (comp *scriptCompleter) completeVariable(open int) {
 		span.End++
 	}
 
-	comp.Over(comp.text, span, comp.at)
+	comp.SetReplaceSpan(comp.text, span, comp.at)
 	comp.offerDefinedVariables()
 	_, defines := cutKeywords(comp.before, "define")
 	value := strings.IndexByte(comp.before, '=')
@@ -162,13 +162,13 @@ func (comp *scriptCompleter) offerComponents(at int) {
 		switch {
 		case home == "":
 		case comp.after != "":
-			comp.Word(rank, langquery.KindComponent, c.Name, comp.graph.Installer(c), render.Prose(c.Doc))
+			comp.Word(rank, langquery.KindComponent, c.Name, comp.graph.Installer(c), render.EscapeMarkdown(c.Doc))
 		default:
 			comp.Add(rank, langquery.Item{
 				Label:   c.Name,
 				Kind:    langquery.KindComponent,
 				Detail:  comp.graph.Installer(c),
-				Doc:     render.Prose(c.Doc),
+				Doc:     render.EscapeMarkdown(c.Doc),
 				Snippet: true,
 				Text:    c.Name + " as " + home,
 			})

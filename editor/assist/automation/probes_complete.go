@@ -74,7 +74,7 @@ func (comp *probeCompleter) collect() {
 		return
 	}
 
-	comp.Over(comp.text, comp.line, comp.at)
+	comp.SetReplaceSpan(comp.text, comp.line, comp.at)
 
 	if strings.HasPrefix(typed, "[") {
 		comp.offerSections(comp.contentFollows())
@@ -86,7 +86,7 @@ func (comp *probeCompleter) collect() {
 
 	// A new section must not come between a header and its content.
 	if follows := comp.contentFollows(); !follows || comp.headerAbove() < 0 {
-		comp.Over(comp.text, comp.line, comp.at)
+		comp.SetReplaceSpan(comp.text, comp.line, comp.at)
 		comp.offerSections(follows)
 	}
 }
@@ -110,7 +110,7 @@ func (comp *probeCompleter) offerConditionKeyword(typed string) {
 	}
 
 	if _, form, ok := strings.Cut(line, " THAT "); ok && word.Start > comp.line.Start+len("check") {
-		comp.Over(comp.text, word, comp.at)
+		comp.SetReplaceSpan(comp.text, word, comp.at)
 		comp.Snippet(0, langquery.KindKeyword, "THAT", locale.In(comp.Language, means), "THAT "+form)
 	}
 }
@@ -126,7 +126,7 @@ func (comp *probeCompleter) offerParameters(open int) {
 		span.End = len(comp.text) - len(rest) + len("}}")
 	}
 
-	comp.Over(comp.text, span, comp.at)
+	comp.SetReplaceSpan(comp.text, span, comp.at)
 	comp.Typed = strings.TrimPrefix(strings.TrimPrefix(comp.Typed, "{{"), " ")
 
 	if comp.parameters == nil {
@@ -146,7 +146,7 @@ func (comp *probeCompleter) offerParameters(open int) {
 // completeHeader offers the parts of a header: the handler, the event, attributes.
 func (comp *probeCompleter) completeHeader(typed string) {
 	word := render.Word(comp.text, comp.at, func(c byte) bool { return !render.IsBlank(c) && c != ']' && c != '[' })
-	comp.Over(comp.text, word, comp.at)
+	comp.SetReplaceSpan(comp.text, word, comp.at)
 
 	gauge := strings.HasPrefix(strings.ToLower(typed), "[value")
 	switch words := strings.Fields(comp.text[comp.line.Start:word.Start]); len(words) {

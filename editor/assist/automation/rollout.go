@@ -104,12 +104,12 @@ func (p *project) offerNextWords(items *render.Items, before string) {
 	case rollout.TypeName:
 		for _, c := range graph.Components() {
 			if line.Kind < rollout.Roll || (!graph.IsMachine(c) && !graph.Policy(c.Name).Job) {
-				items.Word(1, langquery.KindComponent, c.Name, graph.Installer(c), render.Prose(c.Doc))
+				items.Word(1, langquery.KindComponent, c.Name, graph.Installer(c), render.EscapeMarkdown(c.Doc))
 			}
 		}
 
 		for _, f := range graph.Facets() {
-			items.Word(2, langquery.KindFacet, f.Name, "", render.Prose(f.Doc))
+			items.Word(2, langquery.KindFacet, f.Name, "", render.EscapeMarkdown(f.Doc))
 		}
 
 	case rollout.EventName:
@@ -167,10 +167,10 @@ func (p *project) typeText(name string) string {
 	switch {
 	case c != nil:
 		s.Add(locale.In(p.Language, msgIsComponent, render.Code(name), render.Code(graph.Installer(c))))
-		s.Add(render.Prose(c.Doc))
+		s.Add(render.EscapeMarkdown(c.Doc))
 	case f != nil:
 		s.Add(locale.In(p.Language, msgIsFacet, render.Code(name)))
-		s.Add(render.Prose(f.Doc))
+		s.Add(render.EscapeMarkdown(f.Doc))
 	default:
 		return locale.In(p.Language, msgNotDeclared, render.Code(name))
 	}

@@ -169,7 +169,7 @@ func (comp *ruleCompleter) offerQuotedName(start int) {
 	for start < comp.wordStart && render.IsBlank(comp.text[start]) {
 		start++
 	}
-	comp.Over(comp.text, source.Span{Start: start, End: max(start, comp.Replace.End)}, comp.at)
+	comp.SetReplaceSpan(comp.text, source.Span{Start: start, End: max(start, comp.Replace.End)}, comp.at)
 	comp.Word(0, langquery.KindRule, "\""+bareName(comp.File.Name, rulesExt)+"\"", "", "")
 }
 
@@ -184,7 +184,7 @@ func (comp *ruleCompleter) offerName(x rule.Part) {
 		return // outside of the quotes
 	}
 
-	comp.Over(comp.text, inner, comp.at)
+	comp.SetReplaceSpan(comp.text, inner, comp.at)
 	comp.Typed = "" // the name is offered whatever was typed
 	comp.Word(0, langquery.KindRule, bareName(comp.File.Name, rulesExt), "", "")
 }
@@ -200,7 +200,7 @@ func (comp *ruleCompleter) offerAttributes() {
 	graph := comp.Result.App.Graph
 
 	if limit := limitPrefixPattern().FindStringIndex(comp.text[comp.lineStart:comp.at]); limit != nil {
-		comp.Over(comp.text, source.Span{Start: comp.lineStart + limit[1], End: comp.Replace.End}, comp.at)
+		comp.SetReplaceSpan(comp.text, source.Span{Start: comp.lineStart + limit[1], End: comp.Replace.End}, comp.at)
 		comp.offerComponents()
 		return
 	}
@@ -214,7 +214,7 @@ func (comp *ruleCompleter) offerAttributes() {
 	}
 
 	start := comp.unfinishedStart()
-	comp.Over(comp.text, source.Span{Start: start, End: comp.Replace.End}, comp.at)
+	comp.SetReplaceSpan(comp.text, source.Span{Start: start, End: comp.Replace.End}, comp.at)
 
 	for rank, name := range rule.Attributes() {
 		text := attributeDocs[name].snippet
@@ -384,7 +384,7 @@ func (comp *ruleCompleter) completeThen() {
 	}
 
 	comp.offerParameters(strings.TrimSpace(comp.text[min(start, comp.wordStart):comp.wordStart]))
-	comp.Over(comp.text, source.Span{Start: min(start, comp.wordStart), End: comp.Replace.End}, comp.at)
+	comp.SetReplaceSpan(comp.text, source.Span{Start: min(start, comp.wordStart), End: comp.Replace.End}, comp.at)
 
 	for _, s := range comp.commands() {
 		rank := 1

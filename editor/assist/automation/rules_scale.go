@@ -164,7 +164,7 @@ func (comp *ruleCompleter) completeScale() {
 func (comp *ruleCompleter) offerComponents() {
 	graph := comp.Result.App.Graph
 	for _, c := range graph.Components() {
-		comp.Word(0, langquery.KindComponent, c.Name, graph.Installer(c), render.Prose(c.Doc))
+		comp.Word(0, langquery.KindComponent, c.Name, graph.Installer(c), render.EscapeMarkdown(c.Doc))
 	}
 }
 

@@ -93,7 +93,7 @@ func (comp *completer) offer(rank int, label string, data any, build func(*compl
 // admits returns how well a label matches the typed text. ok is false if it does not match, or if there are already
 // maxItems equally good candidates, in which case admits marks the answer as truncated.
 func (comp *completer) admits(rank int, label string) (score int, ok bool) {
-	score, ok = render.Resemble(label, comp.typed)
+	score, ok = render.MatchScore(label, comp.typed)
 	if ok && comp.candidateCounts[score][rank] >= maxItems {
 		comp.truncated = true
 		return score, false

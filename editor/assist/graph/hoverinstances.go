@@ -97,7 +97,7 @@ func (q *hoverQuery) componentLine(c *model.Component) string {
 	text := code(c.Name)
 	if doc := q.typeDoc(c.Name); doc != "" {
 		first, _, _ := strings.Cut(doc, "\n")
-		text += " — " + render.Prose(first)
+		text += " — " + render.EscapeMarkdown(first)
 	}
 	return text
 }

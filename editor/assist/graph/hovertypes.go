@@ -45,7 +45,7 @@ func (q *hoverQuery) describeUnknownType(name string) string {
 func (q *hoverQuery) describeComponent(c *model.Component) string {
 	var s render.Sheet
 	s.Add(fmt.Sprintf("**%s** %s — %s", q.translate("component"), code(c.Name), code(c.File)))
-	s.Add(render.Prose(q.typeDoc(c.Name)))
+	s.Add(render.EscapeMarkdown(q.typeDoc(c.Name)))
 	s.Fact(q.translate("Installer"), q.installerOf(c))
 
 	if supers := q.types.Supers(c); len(supers) > 1 {
@@ -177,7 +177,7 @@ func (q *hoverQuery) listImports(s *render.Sheet, c *model.Component) {
 func (q *hoverQuery) describeFacet(f *model.Facet) string {
 	var s render.Sheet
 	s.Add(fmt.Sprintf("**%s** %s — %s", q.translate("facet"), code(f.Name), code(f.File)))
-	s.Add(render.Prose(f.Doc))
+	s.Add(render.EscapeMarkdown(f.Doc))
 	s.Fact(q.translate("Extends"), q.formatNames(facetNames(q.types.SuperFacets(f))))
 
 	if members := typeNames(q.types.Members(f)); len(members) > 0 {
@@ -372,7 +372,7 @@ func (q *hoverQuery) describeExternalImport(i model.Import) string {
 
 		d := n.Result.App.Descriptor
 		found = true
-		s.Fact(q.translate("Application"), render.Prose(d.DisplayName))
+		s.Fact(q.translate("Application"), render.EscapeMarkdown(d.DisplayName))
 
 		for _, e := range d.Exports {
 			if i.Name == "*" || e.Alias == i.Name {

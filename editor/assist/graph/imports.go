@@ -267,7 +267,7 @@ func (s *importScan) buildItem(comp *completer, c candidate) langquery.Item {
 // importDoc describes an import with its variables, its exporters and its other importers.
 func (d *document) importDoc(o *importableType, all bool) string {
 	var s render.Sheet
-	s.Add(render.Prose(d.typeDoc(o.name)))
+	s.Add(render.EscapeMarkdown(d.typeDoc(o.name)))
 
 	if all {
 		for i, v := range o.variables {
@@ -346,6 +346,6 @@ func (comp *completer) offerExternal(word, full, detail, doc string, taken map[s
 }
 
 func resembles(label, typed string) bool {
-	_, ok := render.Resemble(label, typed)
+	_, ok := render.MatchScore(label, typed)
 	return ok
 }

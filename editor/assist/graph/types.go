@@ -328,7 +328,7 @@ func (comp *completer) facetItem(c candidate) langquery.Item {
 // typeSummary describes a type in a few lines.
 func (d *document) typeSummary(name string) string {
 	var s render.Sheet
-	s.Add(render.Prose(d.typeDoc(name)))
+	s.Add(render.EscapeMarkdown(d.typeDoc(name)))
 
 	if f := d.types.Facet(name); f != nil {
 		s.Fact(d.translate("Components"), d.formatNames(typeNames(d.types.Members(f))))

@@ -32,8 +32,8 @@ func At(text string, replace source.Span, at int) *Items {
 	return &Items{Replace: replace, Typed: text[replace.Start:max(replace.Start, min(at, replace.End))]}
 }
 
-// Over changes the span that the next items replace.
-func (i *Items) Over(text string, replace source.Span, at int) {
+// SetReplaceSpan changes the span that the next items replace.
+func (i *Items) SetReplaceSpan(text string, replace source.Span, at int) {
 	next := At(text, replace, at)
 	i.Replace = next.Replace
 	i.Typed = next.Typed
@@ -46,7 +46,7 @@ func (i *Items) Add(rank int, item langquery.Item) {
 		filter = item.Label
 	}
 
-	score, ok := Resemble(filter, strings.TrimLeft(i.Typed, " \t"))
+	score, ok := MatchScore(filter, strings.TrimLeft(i.Typed, " \t"))
 	if !ok {
 		return
 	}
@@ -138,8 +138,9 @@ const (
 	Spread        // the label contains its letters in order
 )
 
-// Resemble returns the score of a label for typed letters, ignoring case. It returns false if the label does not match.
-func Resemble(label, typed string) (int, bool) {
+// MatchScore returns the score of a label for typed letters, ignoring case. It returns false if the label does not
+// match.
+func MatchScore(label, typed string) (int, bool) {
 	switch {
 	case len(typed) <= len(label) && strings.EqualFold(label[:len(typed)], typed):
 		return Start, true

@@ -54,8 +54,8 @@ func List(lang diag.Language, names []string) string {
 var markdownEscaper = strings.NewReplacer("\\", "\\\\", "*",
 	"\\*", "_", "\\_", "`", "\\`", "<", "\\<", "[", "\\[", "#", "\\#")
 
-// Prose escapes a text that a user wrote, so that Markdown displays it literally.
-func Prose(s string) string { return markdownEscaper.Replace(s) }
+// EscapeMarkdown escapes a text that a user wrote, so that Markdown displays it literally.
+func EscapeMarkdown(s string) string { return markdownEscaper.Replace(s) }
 
 // Sheet builds a Markdown text paragraph by paragraph.
 type Sheet struct {

@@ -190,7 +190,7 @@ func (d *document) exportCandidates(taken map[string]bool) (list []string) {
 // offerExports offers variables that are not exported yet, for the item around the cursor.
 func (cur cursor) offerExports(items *render.Items) {
 	piece := cur.listItemSpan()
-	items.Over(cur.text, piece, cur.at)
+	items.SetReplaceSpan(cur.text, piece, cur.at)
 
 	taken := map[string]bool{}
 	here := map[string]bool{}
@@ -258,7 +258,7 @@ func (cur cursor) exportHover() (langquery.Hover, bool) {
 				}
 			}
 
-			out.Add(render.Prose(c.Doc))
+			out.Add(render.EscapeMarkdown(c.Doc))
 		}
 
 		return out.Hover(e.Span)

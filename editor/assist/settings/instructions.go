@@ -113,7 +113,7 @@ func (cur cursor) offerParameters(items *render.Items) {
 	}
 
 	part.End = max(part.End, part.Start)
-	items.Over(cur.text, part, cur.at)
+	items.SetReplaceSpan(cur.text, part, cur.at)
 
 	name := cur.entry.Key[strings.LastIndexByte(cur.entry.Key, '.')+1:]
 	suffix := ""

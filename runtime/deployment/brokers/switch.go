@@ -152,7 +152,7 @@ func (s *Set) moveAgents(ctx context.Context, next *broker) error {
 func (s *Set) runSwitch(ctx context.Context, next *broker) error {
 	state, _ := s.current()
 	told := state.Next.Told
-	_, err := s.manager.Switch(ctx, managerd.Other{
+	_, err := s.manager.Switch(ctx, managerd.NewBroker{
 		Bus:      s.opener(next),
 		Broker:   next.agentSettings,
 		Accounts: next.accounts,

@@ -19,7 +19,7 @@ var places = map[string]Kind{
 
 func TestParsePlace(t *testing.T) {
 	for address, want := range places {
-		p, err := ParsePlace(address)
+		p, err := ParseStorage(address)
 		if p.Kind != want || (err != nil) != (want == Nowhere) ||
 			(err != nil && strings.Contains(err.Error(), "hidden")) {
 			t.Errorf("%s: %+v, %v", address, p, err)
@@ -35,7 +35,7 @@ func FuzzParsers(f *testing.F) {
 	f.Add(`{"format":1,"series":"s","parts":[{"dir":"../x"}]}`)
 
 	f.Fuzz(func(t *testing.T, text string) {
-		if p, _ := ParsePlace(text); strings.ContainsAny(p.User+p.Host+p.Port, " \n\"%") {
+		if p, _ := ParseStorage(text); strings.ContainsAny(p.User+p.Host+p.Port, " \n\"%") {
 			t.Errorf("%+v would change the configuration of ssh", p)
 		}
 
@@ -120,8 +120,8 @@ func TestTheKeyIsNeverOverwritten(t *testing.T) {
 
 func TestAnIncompleteBackupIsNoGoodOne(t *testing.T) {
 	var st State
-	st.Stored(Manifest{Time: at(0)}, at(0))
-	st.Stored(Manifest{Time: at(24), Unsaved: "why"}, at(24))
+	st.RecordBackup(Manifest{Time: at(0)}, at(0))
+	st.RecordBackup(Manifest{Time: at(24), Unsaved: "why"}, at(24))
 	if !st.Last.Equal(at(0)) {
 		t.Errorf("%+v", st)
 	}

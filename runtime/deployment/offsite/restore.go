@@ -196,7 +196,7 @@ func (d Data) recordRestore(st *State, m Manifest, o RestoreOptions, now time.Ti
 		st.Failed = time.Time{}
 		st.Failure = ""
 		if !st.HasBackups() {
-			st.Stored(m, now)
+			st.RecordBackup(m, now)
 		}
 
 	case m.Environment == d.Environment && !st.HasBackups() && m.Key != "":

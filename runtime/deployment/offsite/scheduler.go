@@ -257,7 +257,7 @@ func (s Scheduler) backUpTo(
 		return err
 	}
 
-	if _, err := s.Data.Store.Change(ctx, func(st *State) { st.Stored(manifest, time.Now()) }); err != nil {
+	if _, err := s.Data.Store.Change(ctx, func(st *State) { st.RecordBackup(manifest, time.Now()) }); err != nil {
 		return err
 	}
 

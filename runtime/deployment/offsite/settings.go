@@ -41,9 +41,9 @@ type Storage struct {
 
 var loginWordPattern = regexp.MustCompile(`^[A-Za-z0-9_:][A-Za-z0-9_.:-]*$`)
 
-// ParsePlace parses the value of targetkeys.Backup. As with sftp, the folder of an SFTP address is relative to the home
-// folder, unless it begins with a second slash.
-func ParsePlace(address string) (Storage, error) {
+// ParseStorage parses the value of targetkeys.Backup. As with sftp, the folder of an SFTP address is relative to the
+// home folder, unless it begins with a second slash.
+func ParseStorage(address string) (Storage, error) {
 	if address == "" {
 		return Storage{}, nil
 	}
@@ -83,7 +83,7 @@ func Read(environment map[string]string) (s Settings, err error) {
 		s.values[k.Name] = cmp.Or(s.values[k.Name], k.Default)
 	}
 
-	s.Storage, err = ParsePlace(s.values[targetkeys.Backup])
+	s.Storage, err = ParseStorage(s.values[targetkeys.Backup])
 	if err != nil || s.Kind == Nowhere {
 		return Settings{}, err
 	}

@@ -67,9 +67,9 @@ func (st State) For(p Storage, now time.Time) State {
 	return st
 }
 
-// Stored records a new backup. An incomplete backup does not count as good, but the next attempt still waits for the
-// schedule.
-func (st *State) Stored(m Manifest, now time.Time) {
+// RecordBackup records a new backup. An incomplete backup does not count as good, but the next attempt still waits for
+// the schedule.
+func (st *State) RecordBackup(m Manifest, now time.Time) {
 	st.Since = now
 	st.Failed = time.Time{}
 	st.Failure = ""

@@ -12,9 +12,9 @@ import (
 // Suffix is appended to the name of a folder that is being removed, so that it no longer counts as a deployment.
 const Suffix = ".removed"
 
-// Folder removes the folder of a deployment. It renames the folder first, so that other programs see it disappear
+// RemoveFolder removes the folder of a deployment. It renames the folder first, so that other programs see it disappear
 // atomically. After a crash, the next down removes the rest.
-func Folder(dir string) error {
+func RemoveFolder(dir string) error {
 	gone := dir + Suffix
 	if err := os.RemoveAll(gone); err != nil {
 		return i18n.Errorf("remove what an earlier down left: %w", err)
@@ -31,8 +31,8 @@ func Folder(dir string) error {
 	return nil
 }
 
-// Leftovers removes the folders below root that an interrupted down has left.
-func Leftovers(root string) error {
+// RemoveLeftovers removes the folders below root that an interrupted down has left.
+func RemoveLeftovers(root string) error {
 	left, err := filepath.Glob(filepath.Join(root, "*"+Suffix))
 	if err != nil {
 		return err

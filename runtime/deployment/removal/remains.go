@@ -64,7 +64,7 @@ func (r Remains) Remove(ctx context.Context, progress func(i18n.Text), lost ...s
 		return err
 	}
 
-	return Folder(r.Dir)
+	return RemoveFolder(r.Dir)
 }
 
 // EndMachines removes every machine with the label of the deployment. If application is not empty, it only removes the

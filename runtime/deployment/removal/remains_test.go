@@ -136,7 +136,7 @@ func TestSecretsGoWithTheLastData(t *testing.T) {
 			Engine:        func() (platform.VolumeStore, func()) { return p, p.Close },
 			Clouds:        func(context.Context) ([]CloudVolume, error) { return []CloudVolume{disk}, c.unknown },
 			RemoveSecrets: func(string) error { return p.step("secrets") },
-		}.Saying(func(i18n.Text) { said++ }).Leave(t.Context(), !c.keep)
+		}.WithProgress(func(i18n.Text) { said++ }).RemoveOrKeep(t.Context(), !c.keep)
 
 		if said != len(strings.Fields(strings.TrimSuffix(c.removed, "secrets"))) {
 			t.Errorf("%s: %d volumes are named", name, said)

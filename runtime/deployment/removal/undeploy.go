@@ -48,7 +48,7 @@ type Manager interface {
 	Wait(ctx context.Context, app string, condition func(api.App) bool) error
 	Do(ctx context.Context, app string, op manager.Op) (id string, err error)
 	Shutdown(ctx context.Context, app string) error
-	Abandon(app string)
+	CancelCreations(app string)
 	Delete(ctx context.Context, app string) error
 }
 
@@ -99,7 +99,7 @@ func (u Undeployment) EndMachines(ctx context.Context) error {
 		return err
 	}
 
-	u.Manager.Abandon(u.App) // Whatever remains of an abandoned machine is found by its label.
+	u.Manager.CancelCreations(u.App) // Whatever remains of an abandoned machine is found by its label.
 
 	if err := u.awaitProgress(ctx,
 		func(st manager.Status) bool { return st.State != lifecycle.NotDeployed }); err != nil {

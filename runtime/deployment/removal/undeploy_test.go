@@ -99,7 +99,7 @@ func (m *fakeManager) Shutdown(context.Context, string) error {
 	return nil
 }
 
-func (*fakeManager) Abandon(string) {}
+func (*fakeManager) CancelCreations(string) {}
 
 func (m *fakeManager) Delete(context.Context, string) error {
 	m.calls = append(m.calls, "delete")

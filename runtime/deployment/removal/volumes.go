@@ -59,8 +59,8 @@ type Volumes struct {
 	progress func(i18n.Text) // may be nil
 }
 
-// Saying returns a copy of s that calls report for each volume that it removes.
-func (s Volumes) Saying(report func(i18n.Text)) Volumes {
+// WithProgress returns a copy of s that calls report for each volume that it removes.
+func (s Volumes) WithProgress(report func(i18n.Text)) Volumes {
 	s.progress = report
 	return s
 }
@@ -73,9 +73,9 @@ func (s Volumes) reportRemoval(name string, err error) error {
 	return err
 }
 
-// Leave handles the volumes of a removed application, and returns those that stay. If remove is true, it removes them,
-// along with the generated secrets and certificates that are no longer needed.
-func (s Volumes) Leave(ctx context.Context, remove bool) (api.KeptVolumes, error) {
+// RemoveOrKeep handles the volumes of a removed application, and returns those that stay. If remove is true, it removes
+// them, along with the generated secrets and certificates that are no longer needed.
+func (s Volumes) RemoveOrKeep(ctx context.Context, remove bool) (api.KeptVolumes, error) {
 	var kept api.KeptVolumes
 	var err error
 	kept.Volumes, err = s.leaveEngineVolumes(ctx, remove)

@@ -113,7 +113,7 @@ func (r *Application) copyTo(ctx context.Context, dir string) error {
 
 	keys := path.Join(r.state.Root, "keys", r.remoteName())
 	there := path.Join(r.remoteSourceDir(), ".roboconf")
-	return r.env.Hand(dir, func(name string, properties map[string]string) error {
+	return r.env.WriteForRemoteManager(dir, func(name string, properties map[string]string) error {
 		access := r.Platforms.ForTarget(properties).Access
 		if access == nil {
 			return nil

@@ -65,11 +65,11 @@ func (f LastServer) Check(e environment.Environment) error {
 		return f.movedError(last, e.Name)
 	}
 
-	return f.withDeleteHint(LineRemoved(e.Name, last.Host))
+	return f.withDeleteHint(OneServerRemovedError(e.Name, last.Host))
 }
 
-// LineRemoved returns the error for an environment that runs on one server, although its files do not say so.
-func LineRemoved(name, server string) error {
+// OneServerRemovedError returns the error for an environment that runs on one server, although its files do not say so.
+func OneServerRemovedError(name, server string) error {
 	return api.ErrRefused.Errorf("%s is deployed on the server %s, but its file lacks the line one-server = true: "+
 		"put that back. For a machine each, add another environment, or destroy this one before you remove the line",
 		name, server)

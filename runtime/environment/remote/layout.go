@@ -34,5 +34,5 @@ func (r *Application) layoutChangeReason() i18n.Text {
 		return ""
 	}
 
-	return environment.LineAdded(r.env.Name)
+	return environment.OneServerAddedText(r.env.Name)
 }

@@ -298,7 +298,7 @@ func (a Application) refreshPrices(
 	}
 
 	table, err := price.Read(a.files(), name)
-	if slices.ContainsFunc(slices.Collect(maps.Keys(q.prices.Of)), table.IsUsers) {
+	if slices.ContainsFunc(slices.Collect(maps.Keys(q.prices.Of)), table.HasUserPrice) {
 		c.Notes = append(c.Notes, a.translate("The prices that you wrote are kept."))
 	}
 

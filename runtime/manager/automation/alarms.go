@@ -56,8 +56,8 @@ type outbox struct {
 	failure i18n.Text
 }
 
-// Alarmed passes an alarm on to the channels and to the rules.
-func (x *Engine) Alarmed(e Alarm) {
+// HandleAlarm passes an alarm on to the channels and to the rules.
+func (x *Engine) HandleAlarm(e Alarm) {
 	if !x.Has.Brakes {
 		return
 	}

@@ -118,8 +118,8 @@ func (n *Started) countHolding(check *measure.Check, files *parsedScripts, event
 	return 0
 }
 
-// Probed handles an event that a probe has raised.
-func (x *Engine) Probed(machine string, e *message.ProbeEvent) {
+// HandleProbeEvent handles an event that a probe has raised.
+func (x *Engine) HandleProbeEvent(machine string, e *message.ProbeEvent) {
 	i, found := x.Tree.Find(e.Path)
 	files := x.parsedFiles()
 	tracksEvents := x.Has.Brakes && len(files.rules) > 0
@@ -139,7 +139,7 @@ func (x *Engine) Probed(machine string, e *message.ProbeEvent) {
 
 		n.Readings.raised = raised
 		x.Host.Mark(Stored)
-		x.rules.Recover(files.rules, world{x})
+		x.rules.RecheckSickComponents(files.rules, world{x})
 
 		if len(n.Readings.samples) == 0 {
 			var s sample
@@ -179,11 +179,11 @@ func (x *Engine) endEvent(event, instance string, lastSample sample) {
 	}
 
 	if lastSample.Failure == "" && !(world{x}).Holding(event) {
-		x.rules.Relieved(files.rulesByEvent[event])
+		x.rules.RecordRelief(files.rulesByEvent[event])
 	}
 
-	x.rules.Ended(files.rulesByEvent[event], instance, world{x})
-	x.rules.Recover(files.rules, world{x})
+	x.rules.RecordEventEnded(files.rulesByEvent[event], instance, world{x})
+	x.rules.RecheckSickComponents(files.rules, world{x})
 	x.endCauses(event, instance)
 	x.Host.Mark(Shown)
 }

@@ -22,7 +22,7 @@ func (x *Engine) countAt(component, path string) int {
 // checkRuleLimits refuses an operation of a command that would exceed a limit of its rule (RUL-24). A rule at its limit
 // does not run at all, so this check is for a run that changes several instances, or that had to wait for its turn.
 func (x *Engine) checkRuleLimits(key string, op operation.Op) error {
-	name, _ := reaction.Split(key)
+	name, _ := reaction.SplitKey(key)
 	r := x.parsedFiles().findRule(name)
 	if r == nil || r.Effect == reaction.Repaired {
 		return nil
@@ -86,7 +86,7 @@ func (x *Engine) isHealthy(i int32, now time.Time) bool {
 
 // checkEnoughHealthy refuses an operation of a rule that would leave too few healthy instances (RUL-25).
 func (x *Engine) checkEnoughHealthy(key string, op operation.Op) error {
-	name, _ := reaction.Split(key)
+	name, _ := reaction.SplitKey(key)
 	r := x.parsedFiles().findRule(name)
 	path := stoppedPath(op)
 	if !x.Has.Brakes || r == nil || path == "" {
@@ -147,6 +147,6 @@ func (x *Engine) checkInvariants(r *commandRun, op operation.Op) error {
 	if r.origin != status.FromRule {
 		return nil
 	}
-	name, instance := reaction.Split(r.ruleKey)
+	name, instance := reaction.SplitKey(r.ruleKey)
 	return x.Rollout.Permits(op, x.parsedFiles().findRule(name), instance)
 }

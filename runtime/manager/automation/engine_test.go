@@ -25,7 +25,7 @@ func (f *fake) kill(i int) {
 	n := &f.fleet[i]
 	n.State = lifecycle.NotDeployed
 	n.Since = f.Now
-	f.Changed(Change{Path: n.Path, From: lifecycle.DeployedStarted, To: n.State, Died: true})
+	f.HandleInstanceChange(Change{Path: n.Path, From: lifecycle.DeployedStarted, To: n.State, Died: true})
 }
 
 func TestOnlyAcceptedRulesRun(t *testing.T) {
@@ -94,7 +94,7 @@ func TestJobIsQueuedOnce(t *testing.T) {
 func TestAlarmsAreBoundedAndRepeatedWithTheirID(t *testing.T) {
 	f := newFake(t)
 	for i := range 2 * maxAlarms {
-		f.Alarmed(Alarm{Text: i18n.Raw(fmt.Sprint(i))})
+		f.HandleAlarm(Alarm{Text: i18n.Raw(fmt.Sprint(i))})
 	}
 
 	sent := endStep[Notify](f)
@@ -109,7 +109,12 @@ func TestAlarmsAreBoundedAndRepeatedWithTheirID(t *testing.T) {
 func TestOldSamplesDoNotCount(t *testing.T) {
 	f := newFake(t, "probes/VM.measures", "[EVENT rest busy]\nCheck http://localhost/load THAT jobs > 100\n")
 	report := func(i int32, value string, said time.Time) {
-		f.Reported(i, &message.ProbeReport{Path: f.fleet[i].Path, Event: "busy", Quantity: "jobs", Value: value}, said)
+		f.HandleProbeReport(i, &message.ProbeReport{
+			Path:     f.fleet[i].Path,
+			Event:    "busy",
+			Quantity: "jobs",
+			Value:    value,
+		}, said)
 	}
 	report(0, "10", f.Now)
 	report(1, "30", f.Now)

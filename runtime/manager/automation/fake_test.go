@@ -165,7 +165,7 @@ func endStep[T any](f *fake) (list []T) {
 	for i := 0; i < len(f.effects); i++ {
 		switch e := f.effects[i].(type) {
 		case Alarm:
-			f.Alarmed(e)
+			f.HandleAlarm(e)
 		case CommandEnded:
 			f.CommandEnded(e)
 		}

@@ -13,8 +13,8 @@ import (
 // repeat their events.
 const platformCheckInterval = 20 * time.Second
 
-// Changed raises the events of the platform that follow from a change of an instance.
-func (x *Engine) Changed(e Change) {
+// HandleInstanceChange raises the events of the platform that follow from a change of an instance.
+func (x *Engine) HandleInstanceChange(e Change) {
 	x.handleChange(e)
 	x.Reconsider("")
 }
@@ -37,11 +37,11 @@ func (x *Engine) handleChange(e Change) {
 		x.rules.Needed = x.Now
 	}
 
-	x.rules.Recount(world{x})
-	x.rules.Recover(x.parsedFiles().rules, world{x})
+	x.rules.RecheckOutage(world{x})
+	x.rules.RecheckSickComponents(x.parsedFiles().rules, world{x})
 
 	if e.To == lifecycle.DeployedStarted && e.From != e.To {
-		x.rules.Well(x.parsedFiles().rules, e.Path, x.Now)
+		x.rules.RecordHealthy(x.parsedFiles().rules, e.Path, x.Now)
 		if e.From == lifecycle.Problem {
 			x.raisePlatformEvent(e.Path, rule.Recovered)
 		}
@@ -258,7 +258,7 @@ func (x world) Started(path string) (instance, machine time.Time) {
 
 // Running reports whether commands that the rule record with this key has started are still running or waiting.
 func (x world) Running(key string) bool {
-	name, _ := reaction.Split(key)
+	name, _ := reaction.SplitKey(key)
 	if !x.Has.Guards && x.parsedFiles().findRule(name).Effect == reaction.Repaired {
 		return false
 	}

@@ -73,7 +73,7 @@ func (x *Engine) advanceRun(i int) (left bool) {
 	}
 
 	if r.ruleKey != "" {
-		x.rules.Touched(r.ruleKey, r.touched)
+		x.rules.RecordTouched(r.ruleKey, r.touched)
 		if len(r.touched) > 0 {
 			x.Host.Mark(Operated)
 		}
@@ -140,13 +140,13 @@ func (x *Engine) isNeedlessRepair(r *commandRun) bool {
 
 // skipReasonOfRule implements skipReason for a command of a rule.
 func (x *Engine) skipReasonOfRule(r *commandRun) i18n.Text {
-	name, instance := reaction.Split(r.ruleKey)
+	name, instance := reaction.SplitKey(r.ruleKey)
 	owner := x.parsedFiles().findRule(name)
 	if owner == nil || !slices.ContainsFunc(owner.Commands, func(c rule.Word) bool { return c.Text == r.command }) {
 		return "its rule was rewritten or removed"
 	}
 
-	if reason := x.rules.Forbids(owner, instance, x.Now, world{x}); reason != "" {
+	if reason := x.rules.ForbidReason(owner, instance, x.Now, world{x}); reason != "" {
 		return reason
 	}
 
@@ -159,7 +159,7 @@ func (x *Engine) skipReasonOfRule(r *commandRun) i18n.Text {
 			return i18n.Textf("its event %s has ended", cause.Event)
 		}
 
-		if reason := x.rules.Brake(owner, cause, r.replace, x.Now, world{x}); reason != "" {
+		if reason := x.rules.UnsafeReason(owner, cause, r.replace, x.Now, world{x}); reason != "" {
 			return reason
 		}
 	}
@@ -176,7 +176,7 @@ func (x *Engine) isCauseActive(r *reaction.Rule, o reaction.Occurrence) bool {
 	case !found:
 		return false
 	case o.ByHand:
-		return r.Recent(o, x.Now)
+		return r.IsRecent(o, x.Now)
 	case x.Has.Brakes && x.parsedFiles().findCondition(o.Event) != nil:
 		return world{x}.Holding(o.Event)
 	case o.Event == rule.ProbeFailed:
@@ -195,7 +195,7 @@ func (x *Engine) isCauseActive(r *reaction.Rule, o reaction.Occurrence) bool {
 		return false
 	}
 
-	return x.parsedFiles().onChange[o.Event] || r.Recent(o, x.Now)
+	return x.parsedFiles().onChange[o.Event] || r.IsRecent(o, x.Now)
 }
 
 // causesOf returns the events that must last until a run of a rule begins. These are the last event and, for a rule

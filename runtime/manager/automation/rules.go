@@ -51,7 +51,7 @@ func (x *Engine) SetRule(op operation.SetRule) error {
 	case operation.Continue:
 		asked := false
 		for _, name := range names {
-			asked = rules.Answer(name) || asked
+			asked = rules.ContinueRule(name) || asked
 		}
 
 		if !asked {
@@ -78,7 +78,7 @@ func (x *Engine) dispatchEvent(o reaction.Occurrence) {
 	}
 
 	x.Host.Mark(Stored | Timed)
-	x.queueRuleCommands(x.rules.Occur(rules, o, world{x}))
+	x.queueRuleCommands(x.rules.HandleEvent(rules, o, world{x}))
 
 	for i := range rules {
 		// The first occurrence of an event changes the time at which the rule can run, which users see.

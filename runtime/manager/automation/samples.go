@@ -48,8 +48,8 @@ func (s *sample) parse() {
 	s.numeric = s.Failure == "" && err == nil && isFinite
 }
 
-// Reported stores the result of a check. A message that arrives twice or late is dropped.
-func (x *Engine) Reported(root int32, b *message.ProbeReport, sentAt time.Time) {
+// HandleProbeReport stores the result of a check. A message that arrives twice or late is dropped.
+func (x *Engine) HandleProbeReport(root int32, b *message.ProbeReport, sentAt time.Time) {
 	i, ok := x.Tree.Find(b.Path)
 	if !ok {
 		return

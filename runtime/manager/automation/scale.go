@@ -88,12 +88,12 @@ func (x *Engine) scaleInstructions(resize reaction.Resize) (list []instruction) 
 // noteAddition tells the limits of a rule that its run has created the instance at path. The component of the innermost
 // instance determines what is counted.
 func (x *Engine) noteAddition(r *commandRun, path string) {
-	name, _ := reaction.Split(r.ruleKey)
+	name, _ := reaction.SplitKey(r.ruleKey)
 	if owner := x.parsedFiles().findRule(name); owner != nil && x.Has.Brakes {
 		top, _ := x.Tree.Find(path)
 		all := x.Tree.Below(top)
 		count := x.Tree.Count(x.Tree.At(all[len(all)-1]).Component, x.Tree.Roots()...)
-		x.rules.Added(owner, path, count, x.rules.Records[r.ruleKey].Last)
+		x.rules.RecordAddition(owner, path, count, x.rules.Records[r.ruleKey].Last)
 	}
 }
 

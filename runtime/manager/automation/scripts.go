@@ -209,7 +209,8 @@ func (x *Engine) setScripts(list []model.Script) {
 
 	for _, old := range before.rules {
 		name := old.Name.Text
-		if current := x.parsedFiles().findRule(name); current != nil && x.rules.Accepted[name] && !current.Same(&old) {
+		if current := x.parsedFiles().findRule(name); current != nil &&
+			x.rules.Accepted[name] && !current.IsEquivalent(&old) {
 			delete(x.rules.Accepted, name)
 			delete(x.rules.Growth, name)
 			delete(x.rules.Scaling, name)

@@ -62,7 +62,7 @@ func (x *Engine) ruleStatus(r *reaction.Rule, now time.Time, w world) status.Rul
 
 	instance := ""
 	for key, rec := range x.rules.Records { // The latest record counts, so the order does not matter.
-		name, recordInstance := reaction.Split(key)
+		name, recordInstance := reaction.SplitKey(key)
 		if name != s.Name {
 			continue
 		}
@@ -86,7 +86,7 @@ func (x *Engine) ruleStatus(r *reaction.Rule, now time.Time, w world) status.Rul
 		}
 	}
 
-	hold := x.rules.Holds(r, instance, now, w)
+	hold := x.rules.CurrentHold(r, instance, now, w)
 	if !s.Event.IsZero() || hold.Until.IsZero() || hold.Until.Equal(x.rules.Push.Until) {
 		s.HoldText = hold.Reason
 		s.Until = hold.Until

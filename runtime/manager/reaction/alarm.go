@@ -32,15 +32,15 @@ func questionText(name, instance string, question i18n.Text) i18n.Text {
 
 func outageText(h Hold) i18n.Text { return i18n.Textf("nothing is repaired: %s", h.Reason) }
 
-// Recount clears the alarm about silent machines if enough of them answer again.
-func (s *State) Recount(w World) { s.Outage = s.Outage && outageHold(w).isOutage }
+// RecheckOutage clears the alarm about silent machines if enough of them answer again.
+func (s *State) RecheckOutage(w World) { s.Outage = s.Outage && outageHold(w).isOutage }
 
 // Alarms returns the sorted texts of the alarms whose cause persists.
 func (s *State) Alarms(w World) (list []i18n.Text) {
 	list = s.growthAlarms()
 	for key, rec := range s.Records {
 		if rec.Asks != "" {
-			name, instance := Split(key)
+			name, instance := SplitKey(key)
 			list = append(list, questionText(name, instance, rec.Asks))
 		}
 	}

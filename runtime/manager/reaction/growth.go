@@ -87,8 +87,9 @@ func (s *State) putGrowth(name string, g Growth) {
 	s.Growth[name] = g
 }
 
-// Added records that a run of a rule has created an instance. count is the number of instances of its kind now.
-func (s *State) Added(r *Rule, path string, count int, run time.Time) {
+// RecordAddition records that a run of a rule has created an instance. count is the number of instances of its kind
+// now.
+func (s *State) RecordAddition(r *Rule, path string, count int, run time.Time) {
 	if r.Effect != Grows && r.Effect != Scales {
 		return
 	}
@@ -258,9 +259,9 @@ func (s *State) evaluateGrowth(r *Rule, o Occurrence, w World) i18n.Text {
 	return stoppedText(r.Name.Text, g.Stopped)
 }
 
-// Relieved records that a measured value has ended the event of the given rules, which means that their additions have
-// helped.
-func (s *State) Relieved(rules []Rule) {
+// RecordRelief records that a measured value has ended the event of the given rules, which means that their additions
+// have helped.
+func (s *State) RecordRelief(rules []Rule) {
 	for i := range rules {
 		if g, ok := s.Growth[rules[i].Name.Text]; ok {
 			g.Series = Series{}
@@ -273,7 +274,7 @@ func (s *State) Relieved(rules []Rule) {
 func (s *State) growthHold(r *Rule, rec Record, now time.Time, w World) Hold {
 	g := s.Growth[r.Name.Text]
 	g.checkAdditions(now, w)
-	if h := g.hold(); h.Reason != "" || r.Paced() {
+	if h := g.hold(); h.Reason != "" || r.IsPaced() {
 		return h
 	}
 

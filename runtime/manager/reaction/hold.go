@@ -45,8 +45,8 @@ type Hold struct {
 	sickComponent string    // component of which most instances are sick
 }
 
-// Holds returns the hold that would keep a rule from running if its event occurred now.
-func (s *State) Holds(r *Rule, instance string, now time.Time, w World) Hold {
+// CurrentHold returns the hold that would keep a rule from running if its event occurred now.
+func (s *State) CurrentHold(r *Rule, instance string, now time.Time, w World) Hold {
 	if s.Frozen {
 		return Hold{Reason: reasonFrozen}
 	}
@@ -64,8 +64,8 @@ func (s *State) Holds(r *Rule, instance string, now time.Time, w World) Hold {
 	return Hold{}
 }
 
-// Forbids returns why a run that a rule decided on earlier must not begin now, or "" if the run may begin.
-func (s *State) Forbids(r *Rule, instance string, now time.Time, w World) i18n.Text {
+// ForbidReason returns why a run that a rule decided on earlier must not begin now, or "" if the run may begin.
+func (s *State) ForbidReason(r *Rule, instance string, now time.Time, w World) i18n.Text {
 	switch planHold := s.planHold(r, instance, now, w); {
 	case s.Frozen:
 		return reasonFrozen
@@ -85,7 +85,7 @@ func (s *State) Forbids(r *Rule, instance string, now time.Time, w World) i18n.T
 // findHold returns the first reason that keeps a rule with the given record from running now, or the zero Hold if there
 // is none.
 func (s *State) findHold(r *Rule, key string, rec Record, now time.Time, w World) Hold {
-	_, instance := Split(key)
+	_, instance := SplitKey(key)
 	if r.Effect != Other && rec.Asks == "" {
 		if h := s.planHold(r, instance, now, w); h.isPush {
 			return h
@@ -115,11 +115,11 @@ func (s *State) findHold(r *Rule, key string, rec Record, now time.Time, w World
 		return Hold{Reason: "what its last run changed is not finished"}
 	case r.Effect == Repaired:
 		return repairHold(instance, rec, now, w)
-	case r.Effect == Shrinks && r.Paced():
+	case r.Effect == Shrinks && r.IsPaced():
 		return s.removalHold(r, rec.cause(), now, w)
 	case r.Effect == Grows:
 		return s.growthHold(r, rec, now, w)
-	case r.Paced():
+	case r.IsPaced():
 		return Hold{}
 	case r.Effect == Shrinks:
 		return s.shrinkHold(r, rec, now, w)
@@ -139,7 +139,7 @@ func holdUntil(at, now time.Time, format i18n.Text, args ...any) Hold {
 // isTooEarly reports whether an event comes from a new instance, whose load says nothing about the need yet.
 func (r *Rule) isTooEarly(o Occurrence, w World) bool {
 	changesCount := r.Effect == Grows || r.Effect == Shrinks
-	if r.Paced() || !changesCount || rule.IsPlatform(o.Event) {
+	if r.IsPaced() || !changesCount || rule.IsPlatform(o.Event) {
 		return false
 	}
 

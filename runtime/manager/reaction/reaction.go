@@ -46,20 +46,20 @@ type Rule struct {
 // least minEventGap.
 func (r *Rule) eventGap() time.Duration { return max(minEventGap, 3*r.Period) }
 
-// Recent reports whether an occurrence still counts for the rule. It applies to events that are repeated while their
+// IsRecent reports whether an occurrence still counts for the rule. It applies to events that are repeated while their
 // cause lasts.
-func (r *Rule) Recent(o Occurrence, now time.Time) bool {
+func (r *Rule) IsRecent(o Occurrence, now time.Time) bool {
 	return now.Sub(o.At) <= max(r.eventGap(), time.Duration(r.TimeWindow)*time.Second)
 }
 
-// Paced reports whether the rule itself says how often it runs. The defaults apply to all other rules.
-func (r *Rule) Paced() bool {
+// IsPaced reports whether the rule itself says how often it runs. The defaults apply to all other rules.
+func (r *Rule) IsPaced() bool {
 	return r.SleepPeriod > 0 || r.TimeWindow >= 0 || r.Occurrences > 0 || r.Settled
 }
 
-// Same reports whether two versions of a rule run the same commands after the same events. How often they run is
-// ignored.
-func (r *Rule) Same(other *Rule) bool {
+// IsEquivalent reports whether two versions of a rule run the same commands after the same events. How often they run
+// is ignored.
+func (r *Rule) IsEquivalent(other *Rule) bool {
 	same := func(a, b rule.Word) bool { return a.Text == b.Text }
 
 	if r.Scale != nil && other.Scale != nil {
@@ -194,8 +194,8 @@ func Key(r *Rule, instance string) string {
 	return r.Name.Text
 }
 
-// Split returns the name of the rule and the instance that a key consists of.
-func Split(key string) (name, instance string) {
+// SplitKey returns the name of the rule and the instance that a key consists of.
+func SplitKey(key string) (name, instance string) {
 	name, instance, _ = strings.Cut(key, "\x00")
 	return name, instance
 }
@@ -213,7 +213,7 @@ func (s *State) Accept(name string) {
 	s.Accepted[name] = true
 
 	for key, rec := range s.Records { // the order does not matter
-		if ruleName, _ := Split(key); ruleName != name {
+		if ruleName, _ := SplitKey(key); ruleName != name {
 			continue
 		}
 		rec.Last = rec.lastRun()
@@ -221,8 +221,9 @@ func (s *State) Accept(name string) {
 	}
 }
 
-// Occur handles an event. It returns the rules that run now or raise an alarm, in the order of their names (AU-21).
-func (s *State) Occur(rules []Rule, o Occurrence, w World) (fired []Firing) {
+// HandleEvent handles an event. It returns the rules that run now or raise an alarm, in the order of their names
+// (AU-21).
+func (s *State) HandleEvent(rules []Rule, o Occurrence, w World) (fired []Firing) {
 	s.Push.Expire(o.At, w)
 
 	for i := range rules {
@@ -484,7 +485,7 @@ func (s *State) recordKeys(r *Rule) (keys []string) {
 	}
 
 	for key := range s.Records {
-		if name, _ := Split(key); name == r.Name.Text {
+		if name, _ := SplitKey(key); name == r.Name.Text {
 			keys = append(keys, key)
 		}
 	}
@@ -493,24 +494,24 @@ func (s *State) recordKeys(r *Rule) (keys []string) {
 	return keys
 }
 
-// Touched records the instances that the last run of a rule changed.
-func (s *State) Touched(key string, paths []string) {
+// RecordTouched records the instances that the last run of a rule changed.
+func (s *State) RecordTouched(key string, paths []string) {
 	if rec, ok := s.Records[key]; ok {
 		rec.Touched = paths
 		s.putRecord(key, rec)
 	}
 }
 
-// Answer lets a rule continue that has asked a user, for all instances about which it has asked. It reports whether the
-// rule had asked.
-func (s *State) Answer(name string) (asked bool) {
+// ContinueRule lets a rule continue that has asked a user, for all instances about which it has asked. It reports
+// whether the rule had asked.
+func (s *State) ContinueRule(name string) (asked bool) {
 	asked = s.Growth[name].Stopped != ""
 	if asked {
 		delete(s.Growth, name)
 	}
 
 	for key, rec := range s.Records { // the order does not matter
-		if ruleName, _ := Split(key); ruleName == name && rec.Asks != "" {
+		if ruleName, _ := SplitKey(key); ruleName == name && rec.Asks != "" {
 			rec.Asks = ""
 			rec.Repairs = 0
 			rec.Recent = nil
@@ -525,7 +526,7 @@ func (s *State) Answer(name string) (asked bool) {
 
 // Forget drops the records of the rules and instances that no longer exist.
 func (s *State) Forget(exists func(name, instance string) bool) {
-	maps.DeleteFunc(s.Records, func(key string, _ Record) bool { return !exists(Split(key)) })
+	maps.DeleteFunc(s.Records, func(key string, _ Record) bool { return !exists(SplitKey(key)) })
 	maps.DeleteFunc(s.Growth, func(name string, _ Growth) bool { return !exists(name, "") })
 	maps.DeleteFunc(s.Scaling, func(name string, _ Scaling) bool { return !exists(name, "") })
 	maps.DeleteFunc(s.Accepted, func(name string, _ bool) bool { return !exists(name, "") })

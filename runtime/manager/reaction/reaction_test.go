@@ -68,7 +68,7 @@ func run(s *State, rules []Rule, w World, events string) string {
 			}
 
 			at = append(at, text)
-			s.Touched(Key(f.Rule, f.Cause[len(f.Cause)-1].Instance), []string{"/new"})
+			s.RecordTouched(Key(f.Rule, f.Cause[len(f.Cause)-1].Instance), []string{"/new"})
 		}
 	}
 
@@ -92,7 +92,7 @@ func run(s *State, rules []Rule, w World, events string) string {
 		name, instance, _ := strings.Cut(name, "/")
 		now := start.Add(time.Duration(second) * time.Second)
 		due(now)
-		note(now, s.Occur(rules, Occurrence{Event: name, Instance: "/" + instance, At: now}, w))
+		note(now, s.HandleEvent(rules, Occurrence{Event: name, Instance: "/" + instance, At: now}, w))
 	}
 
 	due(start.Add(24 * time.Hour))
@@ -203,7 +203,7 @@ func TestQuestion(t *testing.T) {
 		t.Fatalf("it runs at %q, and asks %q", got, s.Alarms(idleWorld{}))
 	}
 
-	if s.Answer("other") || !s.Answer("r") || len(s.Alarms(idleWorld{})) > 0 {
+	if s.ContinueRule("other") || !s.ContinueRule("r") || len(s.Alarms(idleWorld{})) > 0 {
 		t.Error("the answer does not count")
 	}
 
@@ -216,7 +216,7 @@ func TestQuestion(t *testing.T) {
 func TestObservedAndFrozen(t *testing.T) {
 	rules := parse(t, "rule \"r\"\nsleep period is 10s\nwhen\non\nthen\nc\nend\n", Other)
 	s := &State{}
-	fired := s.Occur(rules, Occurrence{Event: "on", At: start}, idleWorld{})
+	fired := s.HandleEvent(rules, Occurrence{Event: "on", At: start}, idleWorld{})
 	if len(fired) != 1 || !fired[0].Observed {
 		t.Errorf("a new rule: %+v", fired)
 	}
@@ -234,11 +234,11 @@ func TestObservedAndFrozen(t *testing.T) {
 
 	s.Frozen = true
 	now := start.Add(time.Minute)
-	if fired := s.Occur(rules, Occurrence{Event: "on", At: now}, idleWorld{}); len(fired) != 0 {
+	if fired := s.HandleEvent(rules, Occurrence{Event: "on", At: now}, idleWorld{}); len(fired) != 0 {
 		t.Errorf("a frozen rule: %+v", fired)
 	}
 
-	if h := s.Holds(&rules[0], "", now, idleWorld{}); h.Reason == "" {
+	if h := s.CurrentHold(&rules[0], "", now, idleWorld{}); h.Reason == "" {
 		t.Error("nothing says that it is frozen")
 	}
 }

@@ -13,8 +13,8 @@ const RepairTime = newMachinePeriod
 
 const reasonEngineRestarts = "its engine restarts the machine, and its instances are deployed again then"
 
-// Pause returns how long the next repair waits after the given number of earlier repairs.
-func Pause(repairs int) time.Duration {
+// RepairPause returns how long the next repair waits after the given number of earlier repairs.
+func RepairPause(repairs int) time.Duration {
 	if repairs <= 0 {
 		return 0
 	}
@@ -48,7 +48,7 @@ func repairHold(instance string, rec Record, now time.Time, w World) Hold {
 	}
 
 	if rec.Repairs > 0 {
-		pause := Pause(rec.Repairs)
+		pause := RepairPause(rec.Repairs)
 		if h := holdUntil(rec.Last.Add(pause), now, "it waits %s after repair %d", pause, rec.Repairs); h.Reason != "" {
 			return h
 		}
@@ -151,9 +151,9 @@ func (s *State) SickAlarms(w World) (alarms map[string]i18n.Text) {
 	return alarms
 }
 
-// Recover clears the alarms about components of which enough instances have recovered. The reports of the other
-// instances are counted again from zero, because these instances may only be the last to recover.
-func (s *State) Recover(rules []Rule, w World) {
+// RecheckSickComponents clears the alarms about components of which enough instances have recovered. The reports of the
+// other instances are counted again from zero, because these instances may only be the last to recover.
+func (s *State) RecheckSickComponents(rules []Rule, w World) {
 	for _, component := range s.Sick {
 		if sickComponentHold(component, w).sickComponent != "" {
 			continue
@@ -163,7 +163,7 @@ func (s *State) Recover(rules []Rule, w World) {
 
 		for i := range rules {
 			for _, key := range s.recordKeys(&rules[i]) {
-				if _, instance := Split(key); rules[i].Effect == Repaired && w.Component(instance) == component {
+				if _, instance := SplitKey(key); rules[i].Effect == Repaired && w.Component(instance) == component {
 					s.endSeries(&rules[i], key)
 				}
 			}
@@ -171,8 +171,8 @@ func (s *State) Recover(rules []Rule, w World) {
 	}
 }
 
-// Well records that an instance is started, so that repairs from long ago no longer count.
-func (s *State) Well(rules []Rule, instance string, now time.Time) {
+// RecordHealthy records that an instance is started, so that repairs from long ago no longer count.
+func (s *State) RecordHealthy(rules []Rule, instance string, now time.Time) {
 	for i := range rules {
 		r := &rules[i]
 		if r.Effect != Repaired {

@@ -28,10 +28,10 @@ type Probes interface {
 	OtherRepair(path string, queued bool) (other string, begun time.Time)
 }
 
-// Ended records that an event of the given rules no longer holds at an instance, or at any instance if instance is "".
-// The series of reports of each rule ends, unless another instance or event continues it. Low load must last at all
-// instances.
-func (s *State) Ended(rules []Rule, instance string, w World) {
+// RecordEventEnded records that an event of the given rules no longer holds at an instance, or at any instance if
+// instance is "". The series of reports of each rule ends, unless another instance or event continues it. Low load must
+// last at all instances.
+func (s *State) RecordEventEnded(rules []Rule, instance string, w World) {
 	for i := range rules {
 		r := &rules[i]
 		keys := []string{Key(r, instance)}
@@ -40,7 +40,7 @@ func (s *State) Ended(rules []Rule, instance string, w World) {
 		}
 
 		for _, key := range keys {
-			_, keyInstance := Split(key)
+			_, keyInstance := SplitKey(key)
 			holds := func(e rule.Word) bool {
 				if keyInstance != "" {
 					return w.Checks(keyInstance, e.Text) > 0
@@ -66,7 +66,7 @@ func (s *State) endSeries(r *Rule, key string) {
 	rec.InRow = 0
 	rec.Trigger = Occurrence{}
 
-	if !r.Paced() && r.Effect != Other { // a deferred event would seem to have lasted
+	if !r.IsPaced() && r.Effect != Other { // a deferred event would seem to have lasted
 		rec.Unused = nil
 	}
 
@@ -132,8 +132,9 @@ func (r *Rule) removalDelay() time.Duration {
 	return softwareRemovalDelay
 }
 
-// Brake returns why a removal or a repair that a rule decided on earlier is no longer safe, or "" if it is still safe.
-func (s *State) Brake(r *Rule, cause Occurrence, replaces bool, now time.Time, w World) i18n.Text {
+// UnsafeReason returns why a removal or a repair that a rule decided on earlier is no longer safe, or "" if it is still
+// safe.
+func (s *State) UnsafeReason(r *Rule, cause Occurrence, replaces bool, now time.Time, w World) i18n.Text {
 	h := eventHold(r, cause, now, w)
 	switch {
 	case h.Reason != "":

@@ -125,7 +125,7 @@ func (r *Run) QueryAnswered(query *message.ProbeQuery, result *message.RequestRe
 	case message.Done:
 		o.passedChecks++
 	case message.Failed:
-		r.Raised(query.Path, i18n.Textf("%s raised %s: %s", query.Path, query.Event, result.Words()))
+		r.FailGate(query.Path, i18n.Textf("%s raised %s: %s", query.Path, query.Event, result.Words()))
 	default:
 		o.failure.text = cmp.Or(o.failure.text, i18n.Textf("%s: %s", query.Path, result.Words()))
 	}
@@ -138,8 +138,8 @@ func (r *Run) Watches(event, path string) bool {
 	return found && slices.Contains(op.Events, event) && !r.isSelected(oldSubject(op), i)
 }
 
-// Raised fails the open gate because of an event for which Watches returns true.
-func (r *Run) Raised(path string, event i18n.Text) {
+// FailGate fails the open gate because of an event for which Watches returns true.
+func (r *Run) FailGate(path string, event i18n.Text) {
 	o, op := r.openGate()
 	o.failed = true
 	reason := gateReason(op, status.CauseEvent, event)

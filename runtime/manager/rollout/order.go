@@ -28,8 +28,8 @@ func (s *State) Previous() Previous { return s.previous }
 // Ordered reports whether the rollout has an order.
 func (s *State) Ordered() bool { return s.order != nil }
 
-// Returning reports whether the rollout has an order that leads back to an earlier release.
-func (s *State) Returning() bool { return s.order != nil && s.order.Back }
+// IsRollback reports whether the rollout has an order that leads back to an earlier release.
+func (s *State) IsRollback() bool { return s.order != nil && s.order.Back }
 
 // ServesAlone reports whether a single instance of a component will be left to serve while the others are upgraded.
 func (s *State) ServesAlone(component string) bool {
@@ -147,9 +147,9 @@ func (r *Run) LastPinned() map[string]string {
 	return last
 }
 
-// Join makes the instances that a rule or a user adds below top part of the rollout. They are pinned as long as other
-// instances of their component are, and get copies of the remaining steps of the instance that is upgraded last.
-func (r *Run) Join(top int32) {
+// JoinRollout makes the instances that a rule or a user adds below top part of the rollout. They are pinned as long as
+// other instances of their component are, and get copies of the remaining steps of the instance that is upgraded last.
+func (r *Run) JoinRollout(top int32) {
 	last := r.LastPinned()
 	follows := map[string][]string{}
 	for _, i := range r.Subtree(r.At(top).Path, false) {

@@ -171,7 +171,7 @@ func (r *Run) Abort() error {
 	switch {
 	case !r.Open():
 		return i18n.Errorf("abort the rollout of %s: no rollout is in progress", r.App)
-	case r.Returning():
+	case r.IsRollback():
 		return i18n.Errorf("abort the rollout of %s: it is already the way back; pause it, or push other files", r.App)
 	case r.status.NoReturn != "":
 		return i18n.Errorf(

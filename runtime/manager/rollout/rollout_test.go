@@ -127,7 +127,7 @@ func TestWeightsOutlastAnAbort(t *testing.T) {
 	f := newFleet(t, "/a", "/b")
 	weigh := operation.Weigh{Subject: spec.Subject{Age: spec.New, Type: "Web"}, Weight: 5}
 	f.begin(ordered(), weigh, operation.Watch{Type: "Web", Stage: "half", For: time.Minute})
-	f.run.Raised("/a", i18n.Raw("slow"))
+	f.run.FailGate("/a", i18n.Raw("slow"))
 	f.expect(status.RolloutAborted, status.CauseEvent)
 	if w := f.run.Weight(f.graph, "Web", false, nil); w == nil || *w != 5 || !f.nodes[1].Pinned {
 		t.Error("the abort has ended the order")
@@ -156,7 +156,7 @@ func TestAddedInstanceJoins(t *testing.T) {
 	f.begin(ordered(), restartA, restartB)
 
 	clone := f.run.Clone()
-	f.run.Join(f.add("/c"))
+	f.run.JoinRollout(f.add("/c"))
 	if s := f.expect(status.RolloutRunning, status.CauseWait, "/a"); !slices.Equal(s.Waiting, []string{"/b", "/c"}) {
 		t.Errorf("waiting: %q", s.Waiting)
 	}

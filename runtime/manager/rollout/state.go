@@ -81,14 +81,14 @@ func (s *State) HasTimer(now time.Time) bool {
 	return !s.stallTime.IsZero() || now.Before(s.status.Until)
 }
 
-// WaitsLimited reports whether the rollout has a limited wait without a timer. A later call of Advance notices the end
-// of that wait.
-func (s *State) WaitsLimited() bool { return s.Active() && !s.peerWait.until.IsZero() }
+// HasLimitedWait reports whether the rollout has a limited wait without a timer. A later call of Advance notices the
+// end of that wait.
+func (s *State) HasLimitedWait() bool { return s.Active() && !s.peerWait.until.IsZero() }
 
 // Status describes the rollout for clients.
 func (s *State) Status() status.RolloutStatus {
 	out := s.status
-	out.Returning = s.Returning()
+	out.Returning = s.IsRollback()
 	for _, step := range s.steps[s.nextStep:] {
 		if path := upgradedPath(step.Op); path != "" {
 			out.Waiting = append(out.Waiting, path)
@@ -115,8 +115,8 @@ func (s *State) isStepOpen(number int) bool {
 
 func (s *State) opOf(o *openStep) operation.Op { return s.steps[o.number-1].Op }
 
-// Leaving returns the paths of the instances whose removal has not begun.
-func (s *State) Leaving() (paths []string) {
+// PendingRemovals returns the paths of the instances whose removal has not begun.
+func (s *State) PendingRemovals() (paths []string) {
 	for _, step := range s.steps[s.nextStep:] {
 		if op, ok := step.Op.(operation.Remove); ok {
 			paths = append(paths, op.Path)

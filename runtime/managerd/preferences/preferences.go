@@ -24,8 +24,8 @@ const File = config.PreferencesFile
 // Preferences are the values of a preferences file. An invalid value only causes an error in the method that needs it.
 type Preferences struct{ values *properties.Values }
 
-// In reports whether the application in dir has a preferences file.
-func In(dir string) bool {
+// Exist reports whether the application in dir has a preferences file.
+func Exist(dir string) bool {
 	_, err := os.Stat(filePath(dir))
 	return err == nil
 }

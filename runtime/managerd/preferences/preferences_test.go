@@ -23,7 +23,7 @@ func with(t *testing.T, text string) Preferences {
 	}
 
 	p, err := Read(dir)
-	if err != nil || !In(dir) {
+	if err != nil || !Exist(dir) {
 		t.Fatal(err)
 	}
 
@@ -143,7 +143,7 @@ func TestLimits(t *testing.T) {
 
 func TestNoPreferences(t *testing.T) {
 	dir := t.TempDir()
-	if p, err := Read(dir); err != nil || len(p.All()) > 0 || In(dir) {
+	if p, err := Read(dir); err != nil || len(p.All()) > 0 || Exist(dir) {
 		t.Errorf("got %v, %v", p, err)
 	}
 }

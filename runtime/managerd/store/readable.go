@@ -89,7 +89,7 @@ func ReadableTargets(m *manager.Manager, public func(manager.Target) map[string]
 			hints = append(hints, [2]string{elementKey(name, version, ""), ""})
 		}
 
-		for _, u := range m.Users(t.ID) {
+		for _, u := range m.MachinesOnTarget(t.ID) {
 			usage = append(usage, [2]string{elementKey(u.App, "", u.Path), t.ID})
 		}
 

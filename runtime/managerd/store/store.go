@@ -365,8 +365,8 @@ func (s *Store) Mark() uint64 {
 	return s.lastStep
 }
 
-// Due reports whether it is time for a new snapshot.
-func (s *Store) Due() bool {
+// NeedsCompaction reports whether it is time for a new snapshot.
+func (s *Store) NeedsCompaction() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.pendingBytes >= s.options.CompactAfter

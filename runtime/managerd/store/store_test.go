@@ -477,7 +477,7 @@ func appendForEver(dir string) {
 
 		fmt.Println(n)
 
-		if s.Due() {
+		if s.NeedsCompaction() {
 			if err := s.Compact(m.Journal(), s.Mark()-5); err != nil {
 				fmt.Println("error", err)
 				os.Exit(1)

@@ -354,7 +354,7 @@ func (s *Store) LoadArchive(ctx context.Context, file string, o Loading) (*Templ
 		return nil, i18n.Errorf("unpack %s: %w", file, err)
 	}
 
-	if err := sources.Confined(unwrapFolder(dir)); err != nil {
+	if err := sources.CheckConfined(unwrapFolder(dir)); err != nil {
 		return nil, i18n.Errorf("load %s: %w", file, err)
 	}
 

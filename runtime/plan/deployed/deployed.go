@@ -25,9 +25,9 @@ func Have(app api.App) plan.Have {
 	}
 }
 
-// Behind reports whether the instances and types of the deployment differ from the model in text, which need not be
+// IsBehind reports whether the instances and types of the deployment differ from the model in text, which need not be
 // saved. It ignores the files of recipes.
-func Behind(app api.App, text *model.Application) bool {
+func IsBehind(app api.App, text *model.Application) bool {
 	if app.Graph == nil {
 		return false
 	}

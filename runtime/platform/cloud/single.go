@@ -22,10 +22,10 @@ func (a Access) keys() *keyStore { return &keyStore{dir: a.Dir} }
 // KeyFile returns the path of the private key. Boot creates it.
 func (a Access) KeyFile() string { return a.keys().privateKeyFile() }
 
-// Boot sets the user data and the public key in s, the spec of a new machine. The machine also accepts the public keys
-// in others. Boot returns the temporary host key for the first connection. source is the folder of the application, and
-// end is zero if the machine does not power off automatically.
-func (a Access) Boot(s *target.Spec, source string, others []string, end time.Time) (hostKey string, err error) {
+// SetUserData sets the user data and the public key in s, the spec of a new machine. The machine also accepts the
+// public keys in others. Boot returns the temporary host key for the first connection. source is the folder of the
+// application, and end is zero if the machine does not power off automatically.
+func (a Access) SetUserData(s *target.Spec, source string, others []string, end time.Time) (hostKey string, err error) {
 	unique := s.Key
 	unique.Gen = int(s.Origin.Began.Unix()) // the user data of an earlier machine must not have this host key
 
@@ -41,8 +41,8 @@ func (a Access) Boot(s *target.Spec, source string, others []string, end time.Ti
 	return keys.hostPublic, err
 }
 
-// Remember records that the machine with this host key accepts the key in KeyFile.
-func (a Access) Remember(machine target.Key, hostKey string) error {
+// RecordAdmitted records that the machine with this host key accepts the key in KeyFile.
+func (a Access) RecordAdmitted(machine target.Key, hostKey string) error {
 	return a.keys().writeFile(a.keys().hostKeyFile(machine, hostKey), []byte(hostKey+"\n"))
 }
 
@@ -64,8 +64,8 @@ func (run Shell) ReplaceHostKey(temporaryKey string) error {
 	return err
 }
 
-// SetEnd sets the time at which the machine powers off. The zero time means never.
-func (run Shell) SetEnd(end time.Time) error {
+// SetPowerOffTime sets the time at which the machine powers off. The zero time means never.
+func (run Shell) SetPowerOffTime(end time.Time) error {
 	_, err := run(lockedCommand, timerScript, "sh", timerArgument(end))
 	return err
 }

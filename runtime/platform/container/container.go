@@ -131,7 +131,7 @@ func (p *Provider) Prepare(ctx context.Context) (result platform.Network, err er
 	p.network = network.Name
 	p.gateway = network.Gateway
 	agent, processor, _ := p.findAgent(ctx, e) // the plan reports the error; existing machines need no agent
-	result.Apart, err = e.Apart(ctx, network)
+	result.Apart, err = e.IsolationReason(ctx, network)
 	p.processor = processor
 
 	p.isolated = result.Apart != ""

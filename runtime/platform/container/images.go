@@ -82,7 +82,7 @@ func (p *Provider) MissingFor(
 
 	var list []i18n.Text
 	for _, i := range imagesFor(t.App, t.Targets, include) {
-		existing, err := e.Existing(ctx, i)
+		existing, err := e.FindExistingTag(ctx, i)
 		if err != nil {
 			return nil, err
 		}
@@ -158,7 +158,7 @@ func volumeUse(properties map[string]string, key string) i18n.Text {
 // ImageUses returns how building the image of a machine uses this host. Packages are installed with the network of this
 // host, and with its accounts for mirrors.
 func ImageUses(properties map[string]string, where func(key string) string) []trust.Use {
-	base := docker.ImageOf(properties).Foreign()
+	base := docker.ImageOf(properties).UserBaseImage()
 	if base == "" {
 		return nil
 	}

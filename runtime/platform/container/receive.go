@@ -19,7 +19,7 @@ const pushGracePeriod = time.Hour
 // OfferImage implements platform.ImageReceiver.
 func (p *Provider) OfferImage(ctx context.Context, q api.ImageOffer) (need api.ImageNeed, err error) {
 	err = withEngine(ctx, p.engines, func(e *docker.Engine) error {
-		exists, err := e.Hold(ctx, p.deployment.Domain, q.Image)
+		exists, err := e.HoldImage(ctx, p.deployment.Domain, q.Image)
 		need.Missing = !exists
 		if exists || err != nil {
 			return err

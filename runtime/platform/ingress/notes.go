@@ -147,7 +147,7 @@ func HoldNotes(before api.App, p plan.Plan, atOnce bool) []planline.Line {
 	}
 	takeTurns := len(backends) > 1 && !atOnce
 	keepsServing := takeTurns || slices.ContainsFunc(backends, stays)
-	if len(backends) == 0 || keepsServing || p.CopyServes(backends[0].Machine) {
+	if len(backends) == 0 || keepsServing || p.SurgeServes(backends[0].Machine) {
 		return dependencyNotes(backends, p)
 	}
 

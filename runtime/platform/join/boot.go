@@ -80,6 +80,6 @@ func (b Boot) userData(j userdata.Join, agents map[string]string) string {
 		lines = append(lines, v.name+"="+shellword.Join(v.value))
 	}
 
-	script := strings.Join(append(lines, cloud.AptWaits, bootScript), "\n")
+	script := strings.Join(append(lines, cloud.AptLockTimeoutCommand, bootScript), "\n")
 	return cloud.Multipart(b.Extra, cloud.Script{Name: "zz-roboconf-agent", Text: script})
 }

@@ -87,7 +87,7 @@ func (t Table) With(p target.Prices, now time.Time) (Table, error) {
 	maps.Copy(next.fetchDates, t.fetchDates)
 	for part, price := range p.Of {
 		key := strings.Trim(part.Place+"."+string(part.Kind)+"."+part.Name, ".")
-		if plainKey.MatchString(key) && price >= 0 && !t.IsUsers(part) {
+		if plainKey.MatchString(key) && price >= 0 && !t.HasUserPrice(part) {
 			next.prices[key] = price
 			next.fetchDates[key] = today
 		}
@@ -96,8 +96,8 @@ func (t Table) With(p target.Prices, now time.Time) (Table, error) {
 	return next, nil
 }
 
-// IsUsers reports whether the user wrote the price of a part.
-func (t Table) IsUsers(p target.Part) bool {
+// HasUserPrice reports whether the user wrote the price of a part.
+func (t Table) HasUserPrice(p target.Part) bool {
 	key, known := t.findKey(p)
 	return known && t.fetchDates[key] == ""
 }

@@ -27,7 +27,7 @@ func (access) Admit(ctx context.Context, properties map[string]string, key strin
 // with the settings of the first target.
 func (access) Dismiss(ctx context.Context, targets []map[string]string, admitted []string, key string) (err error) {
 	for _, properties := range targets {
-		admitted = slices.DeleteFunc(admitted, func(host string) bool { return sshtarget.Has(properties, host) })
+		admitted = slices.DeleteFunc(admitted, func(host string) bool { return sshtarget.ListsHost(properties, host) })
 	}
 
 	hosts := sshtarget.New()

@@ -53,7 +53,7 @@ func (p *Provider) pools() (list []map[string]string) {
 }
 
 func (p *Provider) listsHost(host string) bool {
-	return slices.ContainsFunc(p.pools(), func(pool map[string]string) bool { return sshtarget.Has(pool, host) })
+	return slices.ContainsFunc(p.pools(), func(pool map[string]string) bool { return sshtarget.ListsHost(pool, host) })
 }
 
 // FreeVolumes returns the volumes of an application that no machine uses, including the volumes on hosts that have left

@@ -63,7 +63,7 @@ func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Pla
 			notes, blockers := checkSystemPackages(choice, m.Path, q.Packages[m.Path], func(
 				packages []string,
 			) []string {
-				return p.machines.Offered(ctx, wanted.Machines[m.Path], choice.Host, packages)
+				return p.machines.OfferedPackages(ctx, wanted.Machines[m.Path], choice.Host, packages)
 			})
 			places.Notes = append(places.Notes, notes...)
 			places.Blockers = append(places.Blockers, blockers...)

@@ -103,7 +103,7 @@ func (p *Provider) Targets() (list []map[string]string) {
 func (p *Provider) Properties(m manager.Machine, _ []string) map[string]string {
 	own := target.For(p.deployment.Target, m.Path, m.Component)
 	for _, other := range target.Each(p.deployment.Target) { // the host may have moved to another target
-		if m.MachineID != "" && !sshtarget.Has(own, m.MachineID) && sshtarget.Has(other, m.MachineID) {
+		if m.MachineID != "" && !sshtarget.ListsHost(own, m.MachineID) && sshtarget.ListsHost(other, m.MachineID) {
 			own = other
 		}
 	}

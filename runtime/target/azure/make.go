@@ -104,7 +104,7 @@ func (az session) createVM(ctx context.Context, disks []*armcompute.DataDisk) er
 	}
 
 	var forAgent *string // the metadata service has user data, but no custom data
-	if cloud.ForAgent(az.spec.UserData) {
+	if cloud.IsJoinUserData(az.spec.UserData) {
 		forAgent = data
 	}
 

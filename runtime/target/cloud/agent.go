@@ -27,7 +27,8 @@ WantedBy=multi-user.target
 `
 }
 
-// AptWaits is a shell command that makes apt-get wait ten minutes for the dpkg lock, instead of failing immediately. On
-// a new machine, the daily upgrades may take that lock just when the first recipes run (canonical/cloud-init 2908).
-const AptWaits = `[ ! -d /etc/apt/apt.conf.d ] ||
+// AptLockTimeoutCommand is a shell command that makes apt-get wait ten minutes for the dpkg lock, instead of failing
+// immediately. On a new machine, the daily upgrades may take that lock just when the first recipes run
+// (canonical/cloud-init 2908).
+const AptLockTimeoutCommand = `[ ! -d /etc/apt/apt.conf.d ] ||
 	(umask 022 && echo 'DPkg::Lock::Timeout "600";' >/etc/apt/apt.conf.d/10roboconf)`

@@ -28,6 +28,6 @@ func UserData(text string, limit int) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// ForAgent reports whether user data are a userdata.Join. The agent reads such user data itself. They contain no
+// IsJoinUserData reports whether user data are a userdata.Join. The agent reads such user data itself. They contain no
 // password, so they may be stored where every program of the machine can read them.
-func ForAgent(text string) bool { return strings.HasPrefix(text, "join.url") }
+func IsJoinUserData(text string) bool { return strings.HasPrefix(text, "join.url") }

@@ -75,7 +75,7 @@ const forgetAfter = 30 * 24 * time.Hour
 
 // Reclaim terminates a lost machine if its host answers. The volumes are kept, and the host is free afterwards.
 func (h *Handler) Reclaim(ctx context.Context, properties map[string]string, m LostMachine) error {
-	if !Has(properties, m.Host) && time.Since(m.Since) > forgetAfter {
+	if !ListsHost(properties, m.Host) && time.Since(m.Since) > forgetAfter {
 		return h.forgetLost(m)
 	}
 

@@ -11,9 +11,11 @@ import (
 // show).
 const listOffered = `for name; do ! apt-cache show -- "$name" 2>/dev/null | grep -q '^Version:' || echo " $name"; done`
 
-// Offered filters Debian packages down to the ones that apt knows on a host. It returns all of them if the host cannot
-// be asked. It changes nothing.
-func (h *Handler) Offered(ctx context.Context, properties map[string]string, id string, packages []string) []string {
+// OfferedPackages filters Debian packages down to the ones that apt knows on a host. It returns all of them if the host
+// cannot be asked. It changes nothing.
+func (h *Handler) OfferedPackages(
+	ctx context.Context, properties map[string]string, id string, packages []string,
+) []string {
 	s, _ := h.readSettings(properties) // Inspect reports errors
 	for _, on := range s.hosts {
 		if on.ID() != id {

@@ -47,7 +47,7 @@ func cloudConfig(userData string) string {
 			userDataPath, "0600", "b64", []byte(userData),
 		}, {cloud.AgentUnitPath, "0644", "b64", []byte(unit)}},
 		[][]string{
-			{"sh", "-c", cloud.AptWaits},
+			{"sh", "-c", cloud.AptLockTimeoutCommand},
 			{"systemctl", "daemon-reload"},
 			{"systemctl", "enable", "--now", "roboconf-agent"},
 		},
@@ -78,7 +78,7 @@ func guestInfo(s target.Spec) (map[string]string, error) {
 		"guestinfo.metadata": base64.StdEncoding.EncodeToString(metadata), "guestinfo.metadata.encoding": "base64",
 	}
 
-	if cloud.ForAgent(s.UserData) {
+	if cloud.IsJoinUserData(s.UserData) {
 		values[agentUserDataKey] = base64.StdEncoding.EncodeToString([]byte(s.UserData))
 	}
 

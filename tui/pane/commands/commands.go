@@ -63,7 +63,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.list.Key(msg.String())
 
 	case tea.MouseWheelMsg:
-		p.list.Scroll(pane.Wheel(msg))
+		p.list.Scroll(pane.WheelRows(msg))
 
 	case tea.MouseClickMsg:
 		p.list.Click(msg.Y)

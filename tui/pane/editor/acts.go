@@ -64,7 +64,7 @@ func (a *actTracker) takeToggledActs(b *text.Buffer) []pane.Intent {
 	for _, r := range slices.Sorted(maps.Keys(a.actByRevision)) {
 		act := max(a.actByRevision[r], -a.actByRevision[r])
 		if on := a.includes(b, to, act); !seen[act] && on != a.includes(b, from, act) {
-			intents = append(intents, pane.Turned{Act: act, On: on})
+			intents = append(intents, pane.UndoToggled{Act: act, On: on})
 		}
 		seen[act] = true
 	}
@@ -102,7 +102,7 @@ func (p *Pane) Turn(s Turn) (newText string, intents []pane.Intent, done bool) {
 			act = -act
 		}
 
-		if b.Become(merged) {
+		if b.ReplaceText(merged) {
 			a.record(b, act)
 		}
 	}

@@ -75,7 +75,7 @@ func BenchmarkKeyToFrameScript(b *testing.B) {
 // Each line is wrapped over several rows.
 func BenchmarkKeyToFrameWrapped(b *testing.B) {
 	d := drive(b, 60, 60)
-	d.p.Update(pane.Manner{Wrap: true})
+	d.p.Update(pane.EditorSettings{Wrap: true})
 	d.open("notes.txt", strings.Repeat(strings.Repeat("a line of a long text, ", 20)+"\n", 10_000))
 	d.send(pane.Show{File: "notes.txt", Span: source.Span{Start: 2_000_000, End: 2_000_000}})
 	g := cell.New(60, 60)

@@ -114,7 +114,7 @@ func BenchmarkKeyInALineOfAMegabyte(b *testing.B) {
 	for name, wrap := range map[string]bool{"cut": false, "wrapped": true} {
 		b.Run(name, func(b *testing.B) {
 			d := drive(b, 200, 60)
-			d.p.Update(pane.Manner{Wrap: wrap})
+			d.p.Update(pane.EditorSettings{Wrap: wrap})
 			d.open("data.txt", strings.Repeat("0123456789", 100_000))
 			d.keys("end")
 

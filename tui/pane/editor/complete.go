@@ -141,7 +141,7 @@ func (p *Pane) handleCompletionKey(key string) (intents []pane.Intent, done bool
 	switch c := &p.completer; key {
 	case "esc":
 		c.close()
-		return []pane.Intent{pane.Taken{}}, true
+		return []pane.Intent{pane.KeyHandled{}}, true
 
 	case "enter", "kpenter":
 		if !c.enterAccepts {

@@ -46,9 +46,9 @@ func (p *Pane) cursorActions() []pane.Action {
 			Title: "Single cursor",
 			Do: func() []pane.Intent {
 				return append(p.changeCursors(func(b *text.Buffer) i18n.Text {
-					b.Single()
+					b.KeepFirstCursor()
 					return ""
-				}), pane.Taken{})
+				}), pane.KeyHandled{})
 			},
 		})
 	}

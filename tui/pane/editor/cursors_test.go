@@ -19,7 +19,7 @@ func TestSeveralCursors(t *testing.T) {
 	d.typed("1")
 	d.want("1 two\ntwo 1\n1\n")
 	d.keys("esc")
-	last[pane.Taken](d)
+	last[pane.KeyHandled](d)
 	if d.p.hasSeveralCursors() {
 		t.Error("Esc leaves several cursors")
 	}
@@ -60,14 +60,14 @@ func TestEarlierTexts(t *testing.T) {
 	d := drive(t, 60, 12)
 	d.now = time.Date(2026, time.March, 4, 12, 0, 0, 0, time.UTC)
 	d.open(graph, "VM {\n}\n")
-	d.send(pane.Past{})
+	d.send(pane.ShowFileHistory{})
 	d.heard("has not changed since it was opened")
 	d.typed("# lost ")
 	d.now = d.now.Add(5 * time.Second)
 	d.keys("ctrl+z")
 	d.typed("# kept ")
 	d.now = d.now.Add(3 * time.Minute)
-	d.send(pane.Past{})
+	d.send(pane.ShowFileHistory{})
 
 	list := last[pane.Preview](d)
 	var got []string

@@ -21,7 +21,7 @@ func (p *Pane) handleDiskChange(c workspace.Change) []pane.Intent {
 		return nil
 	case t.readOnly != "":
 		if t.readOnly == p.snap.Packaged(c.File) { // the package was upgraded
-			t.buf.Become(c.Text)
+			t.buf.ReplaceText(c.Text)
 		}
 		return nil
 	}
@@ -52,7 +52,7 @@ func (p *Pane) handleDiskChange(c workspace.Change) []pane.Intent {
 
 	case !c.Dirty && mine == c.Base:
 		t.conflict = nil
-		t.buf.Become(c.Text)
+		t.buf.ReplaceText(c.Text)
 		t.versions.markIncluded(t.buf)
 		if p.tabIndex(c.File) < 0 {
 			return nil
@@ -82,7 +82,7 @@ func (p *Pane) handleDiskChange(c workspace.Change) []pane.Intent {
 func (p *Pane) resolveDiskChange(t *tab, c workspace.Change, newText string, status i18n.Text) []pane.Intent {
 	t.conflict = nil
 	p.askingConflict = false
-	t.buf.Become(newText)
+	t.buf.ReplaceText(newText)
 	t.versions.markIncluded(t.buf)
 	t.needsScroll = true
 
@@ -160,8 +160,8 @@ func (p *Pane) previewResolutions() []pane.Intent {
 	p.askingConflict = false
 	mine := t.buf.String()
 
-	sight := func(title, detail i18n.Text, from, to string, take func() []pane.Intent) pane.Sight {
-		return pane.Sight{
+	sight := func(title, detail i18n.Text, from, to string, take func() []pane.Intent) pane.PreviewItem {
+		return pane.PreviewItem{
 			Title:  title,
 			Detail: detail,
 			Rows:   func() []text.Row { return text.Compare(from, to, 3) },
@@ -179,7 +179,7 @@ func (p *Pane) previewResolutions() []pane.Intent {
 	return []pane.Intent{pane.Preview{
 		Title: i18n.Textf("Changed on disk: %s", path.Base(t.file)),
 		Hint:  "You and another program changed the same lines.",
-		Sights: []pane.Sight{
+		Sights: []pane.PreviewItem{
 			sight("Merge with conflict markers", "both versions of each conflict",
 				mine, text.Merge(c.Base, mine, c.Text).Text, p.mergeWithMarkers),
 			sight("Use the version on disk", "how your text changes", mine, c.Text, p.takeTheirs),

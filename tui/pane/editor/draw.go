@@ -233,7 +233,7 @@ func (p *Pane) scrollToCursor(t *tab) {
 func (p *Pane) placeTerminalCursor(f *frame) {
 	head := f.t.buf.Cursor().Head
 	if p.vim != nil {
-		head = p.vim.On(f.t.buf.Text(), f.t.buf.Cursor())
+		head = p.vim.CharOffset(f.t.buf.Text(), f.t.buf.Cursor())
 	}
 
 	x, y, ok := p.cellOf(f.t, head)

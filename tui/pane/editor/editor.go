@@ -25,7 +25,7 @@ type Options struct {
 	// Language is the language of messages.
 	Language diag.Language
 	// Manner contains the user's editing preferences.
-	Manner pane.Manner
+	Manner pane.EditorSettings
 }
 
 // Pane edits texts. It reports each change to the root model with pane.Edited. The next snapshot contains the new
@@ -199,10 +199,10 @@ func (p *Pane) handleNotice(msg tea.Msg) []pane.Intent {
 	case pane.Replace:
 		return p.replaceText(msg)
 
-	case pane.Manner:
+	case pane.EditorSettings:
 		p.applySettings(msg)
 
-	case pane.Past:
+	case pane.ShowFileHistory:
 		return p.showHistory()
 
 	case pane.Saved:
@@ -224,7 +224,7 @@ func (p *Pane) handleNotice(msg tea.Msg) []pane.Intent {
 }
 
 // applySettings applies the user's editing preferences.
-func (p *Pane) applySettings(m pane.Manner) {
+func (p *Pane) applySettings(m pane.EditorSettings) {
 	if m.Wrap != p.wrap {
 		for _, t := range p.tabs {
 			t.skippedRows = 0
@@ -247,14 +247,14 @@ func (p *Pane) applySettings(m pane.Manner) {
 func (p *Pane) showFile(msg pane.Show) []pane.Intent {
 	i := p.tabIndex(msg.File)
 	if i < 0 {
-		readOnly := pane.First(msg.ReadOnly, p.snap.Packaged(msg.File))
+		readOnly := pane.FirstReason(msg.ReadOnly, p.snap.Packaged(msg.File))
 		t := p.closed[msg.File]
 		delete(p.closed, msg.File)
 		if t == nil || t.readOnly != readOnly {
 			t = &tab{file: msg.File, buf: text.NewBuffer(msg.Text), readOnly: readOnly}
 		}
 
-		t.buf.Become(msg.Text)
+		t.buf.ReplaceText(msg.Text)
 		p.tabs = append(p.tabs, t)
 		i = len(p.tabs) - 1
 	}
@@ -341,7 +341,7 @@ func (p *Pane) replaceText(msg pane.Replace) []pane.Intent {
 		p.tabs = append(p.tabs, t)
 	}
 
-	if !t.buf.Become(msg.Text) {
+	if !t.buf.ReplaceText(msg.Text) {
 		return nil
 	}
 

@@ -77,7 +77,7 @@ func (f *finder) handleKey(p *Pane, key, typed string) (intents []pane.Intent, d
 	switch key {
 	case "esc":
 		f.open = false
-		return []pane.Intent{pane.Taken{}}, true
+		return []pane.Intent{pane.KeyHandled{}}, true
 
 	case "enter":
 		if f.inReplaceField {

@@ -89,7 +89,7 @@ func (p *Pane) handleSnippetKey(key, typed string) (intents []pane.Intent, done 
 
 	case key == "esc":
 		p.snippet = activeSnippet{}
-		return []pane.Intent{pane.Taken{}}, true
+		return []pane.Intent{pane.KeyHandled{}}, true
 
 	case (key == "enter" || key == "kpenter") && p.snippet.newlineWouldSplit(b):
 		p.completer.close()
@@ -234,7 +234,7 @@ func (p *Pane) handleConflictKey(key string) []pane.Intent {
 		return p.previewResolutions()
 	case "esc":
 		p.askingConflict = false
-		return []pane.Intent{pane.Taken{}}
+		return []pane.Intent{pane.KeyHandled{}}
 	}
 
 	return nil

@@ -28,7 +28,7 @@ func (p *Pane) handleVimKey(key, typed string) (intents []pane.Intent, done bool
 		}
 		p.completer.close()
 		p.snippet = activeSnippet{}
-		return append(p.withTab(func(t *tab) { p.vim.Escape(t.buf) }), pane.Taken{}), true
+		return append(p.withTab(func(t *tab) { p.vim.Escape(t.buf) }), pane.KeyHandled{}), true
 	}
 
 	if p.vim.Mode() == vim.Insert {
@@ -160,11 +160,11 @@ func (p *Pane) syncVimState(before editState, finding bool) {
 
 	undone := before.tab == t && before.version != t.buf.Version() && p.vim.Mode() == vim.Normal
 	if finding || undone {
-		p.vim.Calm(t.buf)
+		p.vim.ClearSelection(t.buf)
 		return
 	}
 
-	p.vim.Follow(t.buf)
+	p.vim.SyncWithBuffer(t.buf)
 }
 
 // currentMatch returns the span after which a search continues. That is the selection or, with vim keys, which leave

@@ -14,7 +14,7 @@ import (
 func viewer(t testing.TB, file, text string) *driver {
 	d := drive(t, 60, 12)
 	d.open(file, text)
-	d.send(pane.Manner{Vim: true})
+	d.send(pane.EditorSettings{Vim: true})
 	return d
 }
 
@@ -159,7 +159,7 @@ func TestVimCommandLine(t *testing.T) {
 
 func TestVimReadOnly(t *testing.T) {
 	d := drive(t, 60, 8)
-	d.p.applySettings(pane.Manner{Vim: true})
+	d.p.applySettings(pane.EditorSettings{Vim: true})
 	d.send(pane.Show{File: "a.txt", Text: "one two\n", ReadOnly: "it is not in UTF-8"})
 	d.typed("x")
 	d.heard("not in UTF-8")
@@ -185,7 +185,7 @@ func hammer(t *testing.T, deeds []byte) {
 
 	d := drive(t, 30, 9)
 	d.open("notes.txt", was)
-	d.send(pane.Manner{Wrap: deeds[0]&1 != 0, Vim: deeds[0]&2 != 0})
+	d.send(pane.EditorSettings{Wrap: deeds[0]&1 != 0, Vim: deeds[0]&2 != 0})
 
 	for _, b := range deeds[1:] {
 		switch n := int(b); {
@@ -202,7 +202,7 @@ func hammer(t *testing.T, deeds []byte) {
 			d.w = 12 + n%10*4
 			d.h = 3 + n%7
 		default:
-			d.send(pane.Manner{Wrap: n&1 != 0, Vim: n&2 != 0})
+			d.send(pane.EditorSettings{Wrap: n&1 != 0, Vim: n&2 != 0})
 		}
 
 		if len(d.text()) > 1<<16 {

@@ -27,11 +27,11 @@ func (p *Pane) showHistory() []pane.Intent {
 			continue
 		}
 
-		list.Sights = append(list.Sights, pane.Sight{
+		list.Sights = append(list.Sights, pane.PreviewItem{
 			Title:  p.revisionAge(r),
 			Detail: describeRevision(r, t.buf.Descends(t.buf.Revision(), r.ID)),
 			Rows: func() []text.Row {
-				then, _ := t.buf.Past(r.ID)
+				then, _ := t.buf.TextAtRevision(r.ID)
 				return text.Compare(now, then.String(), 3)
 			},
 			Take: func() []pane.Intent { return p.restoreRevision(t, r) },
@@ -51,10 +51,10 @@ func (p *Pane) restoreRevision(t *tab, r text.Revision) []pane.Intent {
 		return nil
 	}
 
-	then, _ := t.buf.Past(r.ID)
+	then, _ := t.buf.TextAtRevision(r.ID)
 	intents := p.edit(func(b *text.Buffer) {
 		holds := t.versions.includedBy(b, r.ID)
-		if b.Become(then.String()) && t.versions.all != nil {
+		if b.ReplaceText(then.String()) && t.versions.all != nil {
 			// the restored text includes the same version on disk as the revision did
 			t.versions.byRevision[b.Revision()] = holds
 		}

@@ -98,7 +98,7 @@ func (p *Pane) quickFix() []pane.Intent {
 	if !ok {
 		return nil
 	}
-	return pane.Cured(p.fixes.Of(p.snap, d, p.options.Language), p.options.Language)
+	return pane.OfferFixes(p.fixes.Of(p.snap, d, p.options.Language), p.options.Language)
 }
 
 // levelRole returns the colour role of a level.

@@ -69,7 +69,7 @@ func TestWrappedLines(t *testing.T) {
 	d := drive(t, 24, 8)
 	long := "one two three four five six seven eight nine ten"
 	d.open("notes.txt", "short\n"+long+"\nlast\n")
-	d.send(pane.Manner{Wrap: true})
+	d.send(pane.EditorSettings{Wrap: true})
 	if s := d.screen(); !strings.Contains(s, "  2 one two three four") ||
 		!strings.Contains(s, "    five six seven") || !strings.Contains(s, "    eight nine ten") {
 		t.Fatalf("not wrapped:\n%q", s)
@@ -102,7 +102,7 @@ func TestWrappedLinesWithSeveralCursors(t *testing.T) {
 	d := drive(t, 24, 8)
 	long := "one two three four five six seven eight nine ten"
 	d.open("notes.txt", long+"\n"+long+"\n")
-	d.send(pane.Manner{Wrap: true})
+	d.send(pane.EditorSettings{Wrap: true})
 	d.p.Update(nil)
 	d.p.withTab(func(t *tab) { t.buf.AddBelow() })
 	d.keys("down")
@@ -131,7 +131,7 @@ func TestWrappedLinesWithSeveralCursors(t *testing.T) {
 func TestLongerThanThePane(t *testing.T) {
 	d := drive(t, 24, 6)
 	d.open("notes.txt", strings.Repeat("0123456789 ", 200)+"end\nnext\n")
-	d.send(pane.Manner{Wrap: true})
+	d.send(pane.EditorSettings{Wrap: true})
 	d.keys("end")
 	d.sees("end█")
 	d.keys("home")

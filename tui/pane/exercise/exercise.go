@@ -98,7 +98,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		}
 		p.scrollByKey(msg.String())
 	case tea.MouseWheelMsg:
-		p.top = max(0, min(p.top+pane.Wheel(msg), p.rows-p.visibleRows))
+		p.top = max(0, min(p.top+pane.WheelRows(msg), p.rows-p.visibleRows))
 	}
 
 	return nil

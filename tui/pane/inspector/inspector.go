@@ -25,7 +25,7 @@ type Pane struct {
 	path string
 
 	snap    *workspace.Snapshot
-	folding live.Folding
+	folding live.ServiceCache
 
 	facts      []fact
 	rows       []row // one for each line at the current width
@@ -90,7 +90,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.list.Key(msg.String())
 
 	case tea.MouseWheelMsg:
-		p.list.Scroll(pane.Wheel(msg))
+		p.list.Scroll(pane.WheelRows(msg))
 
 	case tea.MouseClickMsg:
 		p.list.Click(msg.Y)
@@ -119,7 +119,7 @@ func (p *Pane) Actions() []pane.Action {
 	enter.Do = func() []pane.Intent { return []pane.Intent{pane.Select{Instance: r.jumpPath}} }
 
 	if r.jumpPath == "" {
-		enter = pane.Target{Path: cmp.Or(r.failedPath, p.path), View: p.view}.OrCause(enter)
+		enter = pane.Target{Path: cmp.Or(r.failedPath, p.path), View: p.view}.WithCauseIfFailed(enter)
 	}
 
 	return append([]pane.Action{
@@ -153,7 +153,7 @@ func (p *Pane) target() pane.Target {
 // Draw draws the facts, with the names in a column.
 func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	w, h := g.Size()
-	if theme := p.theme; w != p.width || !f.Theme.Speaks(theme) {
+	if theme := p.theme; w != p.width || !f.Theme.HasSameLanguage(theme) {
 		p.theme = f.Theme
 		p.layoutRows(w)
 	}

@@ -38,7 +38,7 @@ func (p *Pane) Actions() []pane.Action {
 			Title: "Remove",
 			Off:   p.noDeclarationReason(r, text),
 			Do: func() []pane.Intent {
-				return []pane.Intent{pane.Deletes{Path: r.path}}
+				return []pane.Intent{pane.DeleteInstance{Path: r.path}}
 			},
 		},
 		{
@@ -60,12 +60,12 @@ func (p *Pane) Actions() []pane.Action {
 	target := pane.Target{Path: r.path, View: p.view, Off: reason}
 	if r.isService {
 		target.Service = r.group.Service
-		own[2].Off = pane.First(own[2].Off, "unfold the service, and select an instance")
+		own[2].Off = pane.FirstReason(own[2].Off, "unfold the service, and select an instance")
 		own[1].Do = func() []pane.Intent { return p.askCopyName(*r.group.members[0]) }
 	}
 
 	own = append(own, p.groupingAction())
-	own[0] = target.OrCause(own[0])
+	own[0] = target.WithCauseIfFailed(own[0])
 	return slices.Insert(own, 1, target.Actions("instances")...)
 }
 
@@ -129,16 +129,16 @@ func (p *Pane) askCopyName(r row) []pane.Intent {
 	return []pane.Intent{pane.Ask{
 		Title: i18n.Textf("Add a copy of %s", r.path),
 		Hint:  "name of the new instance",
-		Text:  p.Free(r.path),
+		Text:  p.UnusedName(r.path),
 		Then: func(name string) []pane.Intent {
-			return []pane.Intent{pane.Copies{Path: r.path, Name: strings.TrimSpace(name)}}
+			return []pane.Intent{pane.CopyInstance{Path: r.path, Name: strings.TrimSpace(name)}}
 		},
 	}}
 }
 
-// Free returns an unused name for a copy of an instance. It is the name of the instance with a number that no sibling
-// uses.
-func (p *Pane) Free(path string) string {
+// UnusedName returns an unused name for a copy of an instance. It is the name of the instance with a number that no
+// sibling uses.
+func (p *Pane) UnusedName(path string) string {
 	parent := path[:strings.LastIndexByte(path, '/')+1]
 	name := baseName(path)
 
@@ -147,7 +147,7 @@ func (p *Pane) Free(path string) string {
 		taken[r.path] = true
 	}
 
-	return pane.Fresh(name, func(name string) bool { return taken[parent+name] })
+	return pane.UniqueName(name, func(name string) bool { return taken[parent+name] })
 }
 
 // setCollapsed collapses or expands the selected instance. If the instance is already collapsed or has no children,

@@ -32,7 +32,7 @@ type Pane struct {
 	snap                              *workspace.Snapshot
 	byMachine                         bool
 	ownsSelection                     bool // the selection was made in this pane
-	runningServices, declaredServices live.Folding
+	runningServices, declaredServices live.ServiceCache
 	groups                            []*serviceGroup
 	expandedServices                  map[string]bool // the expanded services, by name
 	headerLines                       int             // the number of lines above the rows
@@ -82,7 +82,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	case tea.KeyPressMsg:
 		return p.handleKey(msg.String())
 	case tea.MouseWheelMsg:
-		p.list.Scroll(pane.Wheel(msg))
+		p.list.Scroll(pane.WheelRows(msg))
 	case tea.MouseClickMsg:
 		if p.list.Click(msg.Y - p.headerLines) {
 			return p.shareSelection()
@@ -143,7 +143,7 @@ func (p *Pane) rebuild() []pane.Intent {
 		var renamed map[string]string
 		for path, in := range model.Walk(p.app.Instances) {
 			if !known[path] && renamed == nil && p.view != nil { // rarely needed
-				renamed = plan.RenamedCopies(p.app.Instances, p.view.Statuses)
+				renamed = plan.RenamedReplicas(p.app.Instances, p.view.Statuses)
 			}
 
 			if known[path] || renamed[path] != "" {

@@ -117,7 +117,7 @@ func asked(intents []pane.Intent) string {
 			all = append(all, "why "+i.Path)
 		case pane.Choose:
 			all = append(all, strings.ToLower(i.Title.String()))
-		case pane.Deletes:
+		case pane.DeleteInstance:
 			all = append(all, "delete "+i.Path)
 		case pane.ShowStatus:
 			all = append(all, i.Text.String())
@@ -197,7 +197,7 @@ func TestCopyProposesAName(t *testing.T) {
 			continue
 		}
 
-		if copied := got[0].(pane.Ask).Then(" other ")[0]; copied != (pane.Copies{Path: path, Name: "other"}) {
+		if copied := got[0].(pane.Ask).Then(" other ")[0]; copied != (pane.CopyInstance{Path: path, Name: "other"}) {
 			t.Errorf("%s: %v", path, copied)
 		}
 	}

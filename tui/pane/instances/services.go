@@ -126,12 +126,12 @@ func (p *Pane) listServices() {
 func urgency(r *row) int {
 	s := &r.status
 	return -slices.Index([]bool{
-		!r.machine && (explain.Failing(*s) || s.Unreachable != nil),
-		explain.Failing(*s),
+		!r.machine && (explain.IsFailing(*s) || s.Unreachable != nil),
+		explain.IsFailing(*s),
 		s.State.Transitive() || len(s.Draining) > 0,
-		!r.machine && !pane.Works(*s) && s.State != lifecycle.NotDeployed,
-		!r.machine && !pane.Works(*s),
-		!r.machine && (explain.Needs(*s) != message.UpToDate || len(s.UsesUnreachable) > 0),
+		!r.machine && !pane.IsWorking(*s) && s.State != lifecycle.NotDeployed,
+		!r.machine && !pane.IsWorking(*s),
+		!r.machine && (explain.NeededUpgrade(*s) != message.UpToDate || len(s.UsesUnreachable) > 0),
 		!r.machine && !s.Job,
 		!r.machine,
 		true,
@@ -159,7 +159,7 @@ func (g *serviceGroup) countReplicas() (working, all int) {
 			all++
 		}
 
-		if !m.machine && works && !pane.Works(m.status) {
+		if !m.machine && works && !pane.IsWorking(m.status) {
 			works = false
 			working--
 		}

@@ -243,7 +243,7 @@ func (p *Pane) figuresOf(instances []*row) (cells [figureColumns]span) {
 		sum = sum.Plus(f)
 		restarts += s.Crashes
 		supervised = supervised || s.Service
-		partial = partial || (f.Load == nil && s.Service && !s.Job && (pane.Works(*s) || s.Unreachable != nil))
+		partial = partial || (f.Load == nil && s.Service && !s.Job && (pane.IsWorking(*s) || s.Unreachable != nil))
 	}
 
 	if partial {

@@ -41,11 +41,11 @@ func (p *Pane) Actions() []pane.Action {
 
 	l, some := p.selectedLine()
 	if !some {
-		line = pane.First(none, "there is no output")
+		line = pane.FirstReason(none, "there is no output")
 	}
 
 	if p.selectedPath == "" {
-		one = pane.First(none, "no instance is selected")
+		one = pane.FirstReason(none, "no instance is selected")
 	}
 
 	var only i18n.Text = "Only the selected instance"
@@ -203,15 +203,15 @@ func (p *Pane) openCauseIntent(l live.Line) pane.Intent {
 	}
 
 	s, _ := p.view.StatusOrOriginal(l.Path)
-	if at, named := p.project.Named(p.snap, s.Component, l.Text); named {
+	if at, named := p.project.FindPlace(p.snap, s.Component, l.Text); named {
 		return pane.OpenSource(at)
 	}
 
-	if at, named := pane.RecipeOf(p.snap, s.Component).Named(l.Text); named {
+	if at, named := pane.RecipeOf(p.snap, s.Component).FindPlace(l.Text); named {
 		return at
 	}
 
-	if at, _ := p.project.Innermost(p.snap, p.view, p.selectedLineNumber()); at.File != "" {
+	if at, _ := p.project.InnermostFrame(p.snap, p.view, p.selectedLineNumber()); at.File != "" {
 		return pane.OpenSource(at)
 	}
 
@@ -227,7 +227,7 @@ func (p *Pane) clearFilter() []pane.Intent {
 	p.onlySelected = false
 	p.filter = present.LogFilter{}
 	p.refilter()
-	return []pane.Intent{pane.Taken{}}
+	return []pane.Intent{pane.KeyHandled{}}
 }
 
 // Draw draws the lines, and the filter while it is edited.

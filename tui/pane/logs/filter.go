@@ -90,7 +90,7 @@ func (p *Pane) followError(from int) {
 
 // showError selects the innermost frame of the user's code in the error that begins at line n.
 func (p *Pane) showError(n int) {
-	_, frame := p.project.Innermost(p.snap, p.view, n)
+	_, frame := p.project.InnermostFrame(p.snap, p.view, n)
 	row, _ := slices.BinarySearch(p.rows, frame)
 	p.list.Select(row)
 	p.list.Top, _ = slices.BinarySearch(p.rows, n)

@@ -24,7 +24,7 @@ type Pane struct {
 	rows     []int     // indexes of the matching lines, in order
 
 	project pane.Project
-	folding live.Folding
+	folding live.ServiceCache
 	labels  map[string]string // the short names of the instances of the rows, by path
 
 	noWrap          bool  // long lines are cut instead of wrapped
@@ -127,7 +127,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.editFilter(msg)
 
 	case tea.MouseWheelMsg:
-		p.list.Scroll(pane.Wheel(msg))
+		p.list.Scroll(pane.WheelRows(msg))
 		p.follow = p.atEnd()
 
 	case tea.MouseClickMsg:

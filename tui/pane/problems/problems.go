@@ -59,7 +59,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		}
 		p.userSelected = p.list.Key(msg.String()) || p.userSelected
 	case tea.MouseWheelMsg:
-		p.list.Scroll(pane.Wheel(msg))
+		p.list.Scroll(pane.WheelRows(msg))
 	case tea.MouseClickMsg:
 		return p.handleClick(msg.Y)
 	}
@@ -160,7 +160,7 @@ func (p *Pane) Actions() []pane.Action {
 	return []pane.Action{
 		{ID: "problems.open", Key: "enter", Title: "Go to it", Off: place, Main: true, Do: p.openSelected},
 		{ID: "problems.fix", Key: "f7", Title: "Quick fix", Off: fix, Do: func() []pane.Intent {
-			return pane.Cured(p.fixes.Of(p.snap, chosen, p.language), p.language)
+			return pane.OfferFixes(p.fixes.Of(p.snap, chosen, p.language), p.language)
 		}},
 		pane.EditAction("problems", place),
 		{ID: "problems.copy", Key: "c", Title: "Copy", Off: none, Do: func() []pane.Intent {

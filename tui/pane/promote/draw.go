@@ -483,14 +483,14 @@ func (p *Pane) resultHeading() (heading i18n.Text, ongoing bool) {
 		return "Done, but some instances are outdated", false
 	case started == all:
 		return "Done: everything is started", false
-	case slices.ContainsFunc(p.view.Statuses, explain.Failing):
+	case slices.ContainsFunc(p.view.Statuses, explain.IsFailing):
 		return "Failed: not everything is started", false
 	}
 
 	return "In progress", true
 }
 
-func isOutdated(s manager.Status) bool { return explain.Needs(s) != message.UpToDate }
+func isOutdated(s manager.Status) bool { return explain.NeededUpgrade(s) != message.UpToDate }
 
 // progress returns the number of started instances and the number of all instances. During a rollout, it returns the
 // progress of the rollout instead.
@@ -504,7 +504,7 @@ func (p *Pane) progress() (started, all int) {
 	}
 
 	for _, s := range p.view.Statuses {
-		if pane.Works(s) {
+		if pane.IsWorking(s) {
 			started++
 		}
 	}
@@ -533,7 +533,7 @@ func (p *Pane) drawStep(g *cell.Grid, t *theme.Theme, y int, row stepRow) {
 	x := 1
 	if p.showsExecution() {
 		// An instance also works before its phase, which would look like progress.
-		if s, ok := p.statusOf(row.step); ok && !(p.phased && pane.Works(s)) {
+		if s, ok := p.statusOf(row.step); ok && !(p.phased && pane.IsWorking(s)) {
 			style := pane.InstanceStyle(t, s)
 			g.Put(x, y, style.Glyph, t.Style(style.Role))
 		}

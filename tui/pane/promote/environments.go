@@ -48,7 +48,7 @@ func (p *Pane) isAddRowSelected() bool {
 // handleAdded lists and selects a new environment. It has no plan until the destinations are refreshed.
 func (p *Pane) handleAdded(name string) {
 	d := live.Destination{Lab: name, Environment: name, Title: i18n.Raw(name), Unplanned: true}
-	p.preflight = Looked{Preflight: p.preflight.Preflight}
+	p.preflight = DestinationsListed{Preflight: p.preflight.Preflight}
 	p.preflight.Destinations = append(slices.Clip(p.preflight.Destinations), d)
 	p.loaded = true
 	p.rebuildDestinations()

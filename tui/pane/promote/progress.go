@@ -73,7 +73,8 @@ func (p *Pane) statusOf(step planline.Line) (manager.Status, bool) {
 
 	machine := s.Path
 	for _, on := range p.view.Statuses {
-		if strings.HasPrefix(on.Path, machine+"/") && (pane.Works(s) || (explain.Failing(on) && !explain.Failing(s))) {
+		if strings.HasPrefix(on.Path, machine+"/") &&
+			(pane.IsWorking(s) || (explain.IsFailing(on) && !explain.IsFailing(s))) {
 			s = on
 		}
 	}

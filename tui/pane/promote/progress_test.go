@@ -41,7 +41,7 @@ func TestWaitingAndAddress(t *testing.T) {
 			Time: now, Statuses: []manager.Status{{Path: "/vm", Machine: true, State: state}},
 			Machines: map[string]live.Machine{"/vm": {Outlook: outlook}},
 		}})
-		return shown(p, theme.Plain().Speaking(diag.French))
+		return shown(p, theme.Plain().WithLanguage(diag.French))
 	}
 
 	const want = "en attente de cloud-init : /vm 2m5s la console de /vm se termine par : | Address: none " +
@@ -98,7 +98,7 @@ func TestEffectsComeFirst(t *testing.T) {
 	}
 
 	english := regexp.MustCompile(`\b(the|of|for|and|after|costs|GB|address|faults|times|is)\b`)
-	if text := shown(p, theme.Plain().Speaking(diag.French)); english.MatchString(text) {
+	if text := shown(p, theme.Plain().WithLanguage(diag.French)); english.MatchString(text) {
 		t.Error(text)
 	}
 }
@@ -127,7 +127,7 @@ func TestClosedDestinationKeepsTheEndOfItsRollout(t *testing.T) {
 	r := manager.RolloutStatus{ID: 2, State: manager.RolloutRunning, Steps: 4}.Completed()
 	p := New()
 	dest := live.Destination{Environment: "staging", Deployed: "all started", Rollout: r}
-	p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{dest}}})
+	p.Update(DestinationsListed{Preflight: live.Preflight{Destinations: []live.Destination{dest}}})
 
 	before := shown(p, theme.Plain())
 	p.Update(Opened{Destination: dest})

@@ -64,8 +64,8 @@ type (
 	Doing []planline.Line
 	// Phased says whether the steps in Doing are the phases of a rollout.
 	Phased bool
-	// Looked reports the result of listing the destinations.
-	Looked struct {
+	// DestinationsListed reports the result of listing the destinations.
+	DestinationsListed struct {
 		live.Preflight
 		Err error
 	}
@@ -78,7 +78,7 @@ func destinationID(d live.Destination) DestinationID { return DestinationID{d.La
 
 // Pane lists the destinations on the left and the plan of the selected one next to them. Create it with New.
 type Pane struct {
-	preflight    Looked
+	preflight    DestinationsListed
 	open         *Opened            // nil if no lab is open
 	destinations []live.Destination // the destinations of preflight, including the open destination
 	planDrawn    bool               // the plan of the selected destination was drawn since it last changed
@@ -130,7 +130,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 			p.runningSteps = nil
 		}
 
-	case Looked:
+	case DestinationsListed:
 		p.preflight = msg
 		p.loading = false
 		p.loaded = true
@@ -208,7 +208,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.rememberRollout()
 
 	case tea.MouseWheelMsg:
-		p.scrollSteps(pane.Wheel(msg))
+		p.scrollSteps(pane.WheelRows(msg))
 
 	case tea.KeyPressMsg, tea.MouseClickMsg:
 		return p.handleInput(msg)

@@ -23,7 +23,7 @@ func TestHostDoesNotAnswer(t *testing.T) {
 	for there, want := range map[string]string{"6 of 6 instances started": "", "": "some requirements are missing"} {
 		p := New()
 		dest := live.Destination{Environment: "staging", Needs: []api.Requirement{silent}, Deployed: i18n.Raw(there)}
-		p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{dest}}})
+		p.Update(DestinationsListed{Preflight: live.Preflight{Destinations: []live.Destination{dest}}})
 		if off := p.Actions()[0].Off; off.String() != want {
 			t.Errorf("deployed: %q, Enter is off: %q, want %q", there, off, want)
 		}
@@ -33,12 +33,12 @@ func TestHostDoesNotAnswer(t *testing.T) {
 // R shows that it looks, although the earlier destinations stay visible.
 func TestLooksAgain(t *testing.T) {
 	p := New()
-	p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{{Title: "staging"}}}})
+	p.Update(DestinationsListed{Preflight: live.Preflight{Destinations: []live.Destination{{Title: "staging"}}}})
 
 	g := cell.New(80, 10)
 	for want, msg := range map[string]any{
 		"Looking for destinations...": RefreshDestinations{},
-		"Destinations":                Looked{Preflight: p.preflight.Preflight},
+		"Destinations":                DestinationsListed{Preflight: p.preflight.Preflight},
 	} {
 		p.Update(msg)
 		p.Draw(g, pane.Frame{Theme: theme.Plain()})
@@ -61,7 +61,7 @@ func TestDriftInFrench(t *testing.T) {
 	})
 
 	g := cell.New(120, 20)
-	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})
+	p.Draw(g, pane.Frame{Theme: theme.Plain().WithLanguage(diag.French)})
 	for _, want := range []string{
 		"Modifié par d'autres", "/vm : machine disparue ; attendu : en marche",
 		"/db : taille t3.nano ; attendu : t3.large", "Appuyez sur d",
@@ -78,10 +78,10 @@ func TestBrokenFilesInFrench(t *testing.T) {
 	p := New()
 	p.invalid = true
 	p.Update(Opened{Destination: live.Destination{Title: "prod", Off: i18n.Raw(err.Error())}, Planned: true})
-	p.Update(Looked{Err: err})
+	p.Update(DestinationsListed{Err: err})
 
 	g := cell.New(80, 20)
-	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})
+	p.Draw(g, pane.Frame{Theme: theme.Plain().WithLanguage(diag.French)})
 	if text := g.Plain(); strings.Count(text, "problèmes graves") != 1 || strings.Contains(text, "severe") {
 		t.Errorf("the pane shows\n%s", text)
 	}
@@ -136,7 +136,7 @@ func TestRefusedPlan(t *testing.T) {
 	})
 
 	g := cell.New(80, 10)
-	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})
+	p.Draw(g, pane.Frame{Theme: theme.Plain().WithLanguage(diag.French)})
 
 	text := strings.Join(strings.Fields(g.Plain()), " ")
 	if !strings.Contains(text, "à partir de ses fichiers") ||
@@ -153,7 +153,9 @@ func drawn(p *Pane) string {
 
 func TestVolumesCanBeRemovedRightAfterDestroy(t *testing.T) {
 	p := New().WithSetup(true)
-	p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{{Lab: "lab", Deployed: "started"}}}})
+	p.Update(DestinationsListed{
+		Preflight: live.Preflight{Destinations: []live.Destination{{Lab: "lab", Deployed: "started"}}},
+	})
 	p.Update(Destroyed{Lab: "lab"})
 	if got, _ := pane.Press(p.Actions(), "v"); len(got) != 1 || got[0] != Clean("") {
 		t.Error(got)

@@ -65,7 +65,7 @@ func TestDrawValuesAndAlarms(t *testing.T) {
 		theme *theme.Theme
 	}{
 		{120, 14, theme.Plain()},
-		{120, 10, theme.Plain().Speaking(diag.French)},
+		{120, 10, theme.Plain().WithLanguage(diag.French)},
 		{78, 5, theme.ASCII()},
 		{6, 1, theme.Plain()},
 	} {
@@ -94,7 +94,7 @@ func TestSelectionFollowsTheRule(t *testing.T) {
 
 func TestDrawRecordedRun(t *testing.T) {
 	for want, th := range map[string]*theme.Theme{
-		"state of rules": theme.Plain(), "état des règles": theme.Plain().Speaking(diag.French),
+		"state of rules": theme.Plain(), "état des règles": theme.Plain().WithLanguage(diag.French),
 	} {
 		p := New()
 		g := cell.New(80, 8)

@@ -66,7 +66,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		}
 		p.list.Key(msg.String())
 	case tea.MouseWheelMsg:
-		p.list.Scroll(pane.Wheel(msg))
+		p.list.Scroll(pane.WheelRows(msg))
 	case tea.MouseClickMsg:
 		if msg.Y < p.drawnRows {
 			p.list.Click(msg.Y)
@@ -121,21 +121,21 @@ func (p *Pane) Actions() []pane.Action {
 	calm := idle
 
 	if !some {
-		none = pane.First(idle, "select a rule first")
+		none = pane.FirstReason(idle, "select a rule first")
 	}
 	if len(rule.Asks) == 0 {
-		calm = pane.First(none, "it asks nothing")
+		calm = pane.FirstReason(none, "it asks nothing")
 	}
 
 	eventless := none
 	if rule.Scale != nil {
-		eventless = pane.First(none, "it follows a value, not an event")
+		eventless = pane.FirstReason(none, "it follows a value, not an event")
 	}
 
 	running, runs := p.selectedCommand()
 	ended := idle
 	if !runs {
-		ended = pane.First(idle, "select a running command first")
+		ended = pane.FirstReason(idle, "select a running command first")
 	}
 
 	accept := i18n.Text("Accept the rule")
@@ -145,7 +145,7 @@ func (p *Pane) Actions() []pane.Action {
 		control = manager.Observe
 	}
 
-	unmeasured := pane.First(idle, p.cannotSetLoadReason())
+	unmeasured := pane.FirstReason(idle, p.cannotSetLoadReason())
 
 	freeze := i18n.Text("Freeze all rules")
 	frost := manager.Freeze
@@ -169,7 +169,7 @@ func (p *Pane) Actions() []pane.Action {
 			ID:    "rules.run",
 			Key:   "r",
 			Title: "Run a command",
-			Off:   pane.First(idle, p.noCommandReason()),
+			Off:   pane.FirstReason(idle, p.noCommandReason()),
 			Do:    p.chooseCommand,
 		},
 		{ID: "rules.raise", Key: "e", Title: "Report its event", Off: eventless, Do: func() []pane.Intent {
@@ -269,7 +269,7 @@ func (p *Pane) runCommand(name string) []pane.Intent {
 func (p *Pane) raiseEvent(r manager.RuleStatus) []pane.Intent {
 	at := ""
 	for _, s := range p.view.Statuses {
-		if !s.Machine && pane.Works(s) {
+		if !s.Machine && pane.IsWorking(s) {
 			at = s.Path
 			break
 		}
@@ -369,7 +369,7 @@ func (p *Pane) formatTime(t time.Time) string {
 	if p.view.Epoch.IsZero() {
 		return t.Local().Format("15:04:05")
 	}
-	return pane.Clock(t.Sub(p.view.Epoch))
+	return pane.FormatClock(t.Sub(p.view.Epoch))
 }
 
 // simulatedNow returns the time on the manager's clock in a simulation, and the zero time in a real run.

@@ -71,7 +71,7 @@ func TestEventsBeforePaths(t *testing.T) {
 	events.Add(trace.Entry{At: 16 * time.Second, Kind: trace.State, Path: "/app2", Words: "removed"})
 
 	g := cell.New(47, 2)
-	with(events).Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})
+	with(events).Draw(g, pane.Frame{Theme: theme.Plain().WithLanguage(diag.French)})
 	if want := "  9.0s  …guestbook    recette start : début\n 16.0s  /app2       ○ supprimée"; g.Plain() != want {
 		t.Errorf("got\n%s\nwant\n%s", g.Plain(), want)
 	}

@@ -60,7 +60,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	case tea.PasteMsg:
 		p.editFilter(msg)
 	case tea.MouseWheelMsg:
-		p.scroll(pane.Wheel(msg))
+		p.scroll(pane.WheelRows(msg))
 	case tea.MouseClickMsg:
 		if p.list.Click(msg.Y) {
 			return p.afterMove()
@@ -268,11 +268,11 @@ func (p *Pane) Actions() []pane.Action {
 
 	entry := none
 	if !some {
-		entry = pane.First(none, "there are no entries")
+		entry = pane.FirstReason(none, "there are no entries")
 	}
 
 	if !some || e.Path == "" {
-		path = pane.First(none, "this entry is not about an instance")
+		path = pane.FirstReason(none, "this entry is not about an instance")
 	}
 
 	to := -1
@@ -413,7 +413,7 @@ const (
 func (p *Pane) columnsFor(w int) columns {
 	c := columns{time: timeWidth}
 	if w < timeWidth+2+pathWidth+2+eventWidth {
-		c.time = len(pane.Clock(p.rows[len(p.rows)-1].At)) + 1
+		c.time = len(pane.FormatClock(p.rows[len(p.rows)-1].At)) + 1
 	}
 
 	c.path = min(p.longestPath, max(min(w/3, w-c.time-4-eventWidth), pathWidth))
@@ -438,7 +438,7 @@ func (p *Pane) drawRow(g *cell.Grid, y int, e trace.Entry, c columns, t *theme.T
 	}
 
 	g = g.Sub(cell.Rect{W: w, H: y + 1})
-	g.Put(max(0, c.time-len(pane.Clock(e.At))), y, pane.Clock(e.At), t.Style(theme.Muted))
+	g.Put(max(0, c.time-len(pane.FormatClock(e.At))), y, pane.FormatClock(e.At), t.Style(theme.Muted))
 
 	x := c.time + 2
 	if e.Path != "" {
@@ -500,4 +500,4 @@ var (
 )
 
 // KindName returns the name of a kind of entries.
-func KindName(kind string) i18n.Text { return pane.First(kindNames[kind], i18n.Raw(kind)) }
+func KindName(kind string) i18n.Text { return pane.FirstReason(kindNames[kind], i18n.Raw(kind)) }

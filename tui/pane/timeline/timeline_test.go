@@ -367,7 +367,7 @@ func TestClock(t *testing.T) {
 		time.Hour:                 "1h00m00s",
 		26*time.Hour + 3*time.Minute + 9*time.Second: "26h03m09s",
 	} {
-		if got := pane.Clock(at); got != want {
+		if got := pane.FormatClock(at); got != want {
 			t.Errorf("%v is %s, want %s", at, got, want)
 		}
 	}

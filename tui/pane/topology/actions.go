@@ -35,7 +35,7 @@ func (p *Pane) objectActions() []pane.Action {
 		Off:   p.noDeclarationReason(),
 		Do:    p.openDeclaration,
 	}
-	return append([]pane.Action{target.OrCause(open)}, target.Actions("topology")...)
+	return append([]pane.Action{target.WithCauseIfFailed(open)}, target.Actions("topology")...)
 }
 
 // viewActions returns the actions that change what is shown.
@@ -50,13 +50,13 @@ func (p *Pane) viewActions() []pane.Action {
 	around := empty
 
 	if p.zoom == diagram.Details {
-		near = pane.First(empty, "everything is shown")
+		near = pane.FirstReason(empty, "everything is shown")
 	}
 	if p.zoom == diagram.Machines {
-		far = pane.First(empty, "only machines are shown")
+		far = pane.FirstReason(empty, "only machines are shown")
 	}
 	if p.selectedID == "" && p.focus == "" {
-		around = pane.First(empty, "no box is selected")
+		around = pane.FirstReason(empty, "no box is selected")
 	}
 
 	return []pane.Action{
@@ -118,7 +118,7 @@ func (p *Pane) moveActions() []pane.Action {
 
 	whole := empty
 	if p.pic != nil && p.pic.W <= p.w && p.pic.H <= p.h {
-		whole = pane.First(empty, "the whole picture is visible")
+		whole = pane.FirstReason(empty, "the whole picture is visible")
 	}
 
 	var out []pane.Action

@@ -24,7 +24,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		return
 	}
 
-	if !f.Theme.Speaks(p.theme) {
+	if !f.Theme.HasSameLanguage(p.theme) {
 		p.theme = f.Theme
 		p.graphKey = scene.Key{}
 		p.refresh()

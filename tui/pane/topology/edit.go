@@ -22,7 +22,7 @@ func (p *Pane) declarationActions() []pane.Action {
 		{ID: "topology.import", Key: "m", Title: "Add an import", Off: p.cannotImportReason(), Do: p.chooseImport},
 		{ID: "topology.rename", Key: "f2", Title: "Rename", Off: p.noDeclarationReason(), Do: p.renameSelected},
 		{ID: "topology.remove", Key: "delete", Title: "Remove", Off: remove, Do: func() []pane.Intent {
-			return []pane.Intent{pane.Deletes{Path: p.selectedID}}
+			return []pane.Intent{pane.DeleteInstance{Path: p.selectedID}}
 		}},
 	}
 }
@@ -57,7 +57,7 @@ func (p *Pane) cannotAddReason() i18n.Text {
 		return ""
 	case p.selectedComponent() == nil:
 		return "no box is selected"
-	case len(refactor.Guests(p.app.Graph, p.selectedComponent())) == 0:
+	case len(refactor.PossibleChildren(p.app.Graph, p.selectedComponent())) == 0:
 		return "no other component could run on it"
 	}
 
@@ -69,7 +69,7 @@ func (p *Pane) cannotImportReason() i18n.Text {
 	t := p.selectedComponent()
 	switch {
 	case t == nil:
-		return pane.First(p.noDeclarationReason(), "no file declares its component")
+		return pane.FirstReason(p.noDeclarationReason(), "no file declares its component")
 	case len(refactor.Importables(p.app.Graph, t)) == 0:
 		return "it already imports everything that others export"
 	}
@@ -118,7 +118,7 @@ func (p *Pane) addInstance(parent, component string) []pane.Intent {
 		title = i18n.Textf("Add a %s", component)
 	}
 	return p.askInstanceName(title, parent, strings.ToLower(component), func(name string) pane.Intent {
-		return pane.Adds{Parent: parent, Component: component, Name: name}
+		return pane.AddInstance{Parent: parent, Component: component, Name: name}
 	})
 }
 
@@ -126,14 +126,14 @@ func (p *Pane) addCopy() []pane.Intent {
 	cut := strings.LastIndexByte(p.selectedID, '/')
 	return p.askInstanceName(i18n.Textf("Add a copy of %s", p.selectedID),
 		p.selectedID[:cut], p.selectedID[cut+1:], func(name string) pane.Intent {
-			return pane.Copies{Path: p.selectedID, Name: name}
+			return pane.CopyInstance{Path: p.selectedID, Name: name}
 		})
 }
 
 // askInstanceName asks for the name of a new instance below parent, and passes it to do. It suggests a name, derived
 // from base, that neither the files nor the run use.
 func (p *Pane) askInstanceName(title i18n.Text, parent, base string, do func(name string) pane.Intent) []pane.Intent {
-	name := pane.Fresh(base, func(name string) bool {
+	name := pane.UniqueName(base, func(name string) bool {
 		return p.hasNode(parent+"/"+name) ||
 			refactor.Taken(p.result, parent, name)
 	})
@@ -149,10 +149,10 @@ func (p *Pane) askInstanceName(title i18n.Text, parent, base string, do func(nam
 func (p *Pane) chooseChildComponent() []pane.Intent {
 	t := p.selectedComponent()
 	var options []pane.Option
-	for _, c := range refactor.Guests(p.app.Graph, t) {
+	for _, c := range refactor.PossibleChildren(p.app.Graph, t) {
 		installer := i18n.Raw(p.app.Graph.Installer(c))
 		options = append(options, pane.Option{Title: i18n.Raw(c.Name), Detail: installer, Do: func() []pane.Intent {
-			return []pane.Intent{pane.Enlists{Component: t.Name, List: "children", Entry: c.Name}}
+			return []pane.Intent{pane.AddListEntry{Component: t.Name, List: "children", Entry: c.Name}}
 		}})
 	}
 
@@ -168,7 +168,7 @@ func (p *Pane) chooseImport() []pane.Intent {
 			Title:  i18n.Raw(i.Entry),
 			Detail: i18n.Raw(i.Gives),
 			Do: func() []pane.Intent {
-				return []pane.Intent{pane.Enlists{Component: t.Name, List: "imports", Entry: i.Entry}}
+				return []pane.Intent{pane.AddListEntry{Component: t.Name, List: "imports", Entry: i.Entry}}
 			},
 		})
 	}
@@ -178,7 +178,7 @@ func (p *Pane) chooseImport() []pane.Intent {
 
 func (p *Pane) renameSelected() []pane.Intent {
 	if p.subject == subjectTypes {
-		return []pane.Intent{pane.Renames{Type: p.selectedID}}
+		return []pane.Intent{pane.RenameObject{Type: p.selectedID}}
 	}
-	return []pane.Intent{pane.Renames{Instance: p.selectedID}}
+	return []pane.Intent{pane.RenameObject{Instance: p.selectedID}}
 }

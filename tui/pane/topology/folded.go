@@ -89,7 +89,7 @@ func (p *Pane) escapeAction() pane.Action {
 		a.Main = true
 		a.Do = func() []pane.Intent {
 			p.switchSubject(subjectServices)
-			return []pane.Intent{pane.Taken{}}
+			return []pane.Intent{pane.KeyHandled{}}
 		}
 	default:
 		a.Off = "everything is shown"
@@ -127,7 +127,7 @@ func (p *Pane) handleClick(at diagram.Point) []pane.Intent {
 // urgency ranks how much an instance needs attention. It is 0 if the instance works.
 func urgency(s *manager.Status) int {
 	switch {
-	case explain.Failing(*s), s.State == lifecycle.Problem, pane.RecipeFailed(*s):
+	case explain.IsFailing(*s), s.State == lifecycle.Problem, pane.RecipeFailed(*s):
 		return 6
 	case s.Unreachable != nil, s.Unknown:
 		return 5
@@ -137,7 +137,7 @@ func urgency(s *manager.Status) int {
 		return 3
 	case s.State != lifecycle.DeployedStarted:
 		return 2
-	case explain.Needs(*s) != message.UpToDate, len(s.UsesUnreachable) > 0:
+	case explain.NeededUpgrade(*s) != message.UpToDate, len(s.UsesUnreachable) > 0:
 		return 1
 	}
 
@@ -169,7 +169,7 @@ func (p *Pane) replicaStatus(c services.Copy) (manager.Status, bool) {
 
 	for _, path := range c.Parts {
 		if part, runs := p.statuses[path]; runs &&
-			(!part.Job || explain.Failing(part)) && urgency(&part) > urgency(&s) {
+			(!part.Job || explain.IsFailing(part)) && urgency(&part) > urgency(&s) {
 			s = part
 		}
 	}
@@ -227,5 +227,5 @@ func (p *Pane) serviceActions() []pane.Action {
 		open.Off = "there is nothing to draw"
 	}
 
-	return append([]pane.Action{target.OrCause(open)}, target.Actions("topology")...)
+	return append([]pane.Action{target.WithCauseIfFailed(open)}, target.Actions("topology")...)
 }

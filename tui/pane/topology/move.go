@@ -204,7 +204,7 @@ func (p *Pane) handleWheel(msg tea.MouseWheelMsg) {
 	case msg.Button == tea.MouseWheelRight, msg.Button == tea.MouseWheelDown && msg.Mod.Contains(tea.ModShift):
 		p.pan(diagram.East, 3)
 	default:
-		p.scroll.Y += pane.Wheel(msg)
+		p.scroll.Y += pane.WheelRows(msg)
 		p.clampWindow()
 	}
 }

@@ -46,14 +46,14 @@ func (p *Pane) animateDeliveries(before, after *live.View) {
 	}
 }
 
-// Still turns animations off or on. Without animations, a message highlights its wire instead.
-func (p *Pane) Still(still bool) { p.noAnimations = still }
+// SetNoAnimations turns animations off or on. Without animations, a message highlights its wire instead.
+func (p *Pane) SetNoAnimations(still bool) { p.noAnimations = still }
 
 // Moving reports whether a message is being animated.
 func (p *Pane) Moving() bool { return len(p.messages) > 0 }
 
-// Pass advances the animation by the elapsed time d.
-func (p *Pane) Pass(d time.Duration) {
+// AdvanceAnimation advances the animation by the elapsed time d.
+func (p *Pane) AdvanceAnimation(d time.Duration) {
 	left := p.messages[:0]
 	for _, m := range p.messages {
 		m.age += d

@@ -42,7 +42,7 @@ func TestAMessageTravels(t *testing.T) {
 	for _, still := range []bool{false, true} {
 		d := drive(t, 100, 40)
 		story := &trace.Trace{}
-		d.p.Still(still)
+		d.p.SetNoAnimations(still)
 		d.send(pane.Running{View: heard(d, story, false)})
 		quiet := d.screen()
 		d.send(pane.Running{View: heard(d, story, true)})
@@ -55,7 +55,7 @@ func TestAMessageTravels(t *testing.T) {
 			}
 
 			places[frame] = true
-			d.p.Pass(33 * time.Millisecond)
+			d.p.AdvanceAnimation(33 * time.Millisecond)
 			if n > 100 {
 				t.Fatal("it never arrives")
 			}

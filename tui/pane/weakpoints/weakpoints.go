@@ -104,7 +104,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.list.Key(msg.String())
 
 	case tea.MouseWheelMsg:
-		p.list.Move(pane.Wheel(msg))
+		p.list.Move(pane.WheelRows(msg))
 
 	case tea.MouseClickMsg:
 		if msg.Y >= 0 && msg.Y < len(p.rowAt) {
@@ -140,13 +140,20 @@ func (p *Pane) Actions() []pane.Action {
 
 	play := off
 	if !p.isRunning {
-		play = pane.First(off, pane.NothingRuns)
+		play = pane.FirstReason(off, pane.NothingRuns)
 	}
 
 	intent := func(i pane.Intent) func() []pane.Intent { return func() []pane.Intent { return []pane.Intent{i} } }
 	apply := func() []pane.Intent { return []pane.Intent{Apply{*fix}} }
 	return []pane.Action{
-		{ID: "weak.fix", Key: "F", Title: "Fix it", Off: pane.First(off, p.state.FixOff(fix)), Main: true, Do: apply},
+		{
+			ID:    "weak.fix",
+			Key:   "F",
+			Title: "Fix it",
+			Off:   pane.FirstReason(off, p.state.FixOff(fix)),
+			Main:  true,
+			Do:    apply,
+		},
 		{ID: "weak.play", Key: "p", Title: "Play the fault", Off: play, Main: true, Do: intent(Play{l})},
 		{ID: "weak.page", Key: "P", Title: "Play it with another page", Off: play, Do: intent(PlayOnPage{l})},
 		{ID: "weak.place", Key: "e", Title: "Analyse elsewhere", Do: intent(NextDestination{})},
@@ -160,7 +167,7 @@ func (s State) FixOff(fix *weak.Fix) i18n.Text {
 	case s.Stale || s.Fixing || s == State{}:
 		return Simulating
 	case fix == nil:
-		return pane.First(s.Failure, "no fix has helped in the simulation")
+		return pane.FirstReason(s.Failure, "no fix has helped in the simulation")
 	}
 	return ""
 }

@@ -20,7 +20,7 @@ import (
 // WithPortCommands adds the subcommands about the manager's TCP port to roboconf manage, and returns that command.
 func WithPortCommands(s cli.Streams, h *reach.Host, manage *cobra.Command) *cobra.Command {
 	commands := []*cobra.Command{listenCommand(s, h), auditCommand(s, h)}
-	reach.InEnvironments(s, commands...)
+	reach.AddEnvironmentFlag(s, commands...)
 	manage.AddCommand(commands...)
 	return manage
 }

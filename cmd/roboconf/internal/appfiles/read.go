@@ -71,14 +71,14 @@ func ParseStory(ctx context.Context, s cli.Streams, file string) (*scenario.Stor
 	return scenario.Parse(file, text)
 }
 
-// Runnable loads an application for a simulation, together with its profile and the limits of its rules. It returns an
-// error if the application has severe problems (DIA-1).
-func Runnable(s cli.Streams, dir string) (*model.Application, simulator.Options, error) {
-	return RunnableWarning(s, dir, func(p diag.Problem) bool { return p.Code == diag.XProfileName })
+// LoadRunnable loads an application for a simulation, together with its profile and the limits of its rules. It returns
+// an error if the application has severe problems (DIA-1).
+func LoadRunnable(s cli.Streams, dir string) (*model.Application, simulator.Options, error) {
+	return LoadRunnableWithWarnings(s, dir, func(p diag.Problem) bool { return p.Code == diag.XProfileName })
 }
 
-// RunnableWarning is like Runnable, but lets the caller choose which problems are printed as warnings.
-func RunnableWarning(
+// LoadRunnableWithWarnings is like Runnable, but lets the caller choose which problems are printed as warnings.
+func LoadRunnableWithWarnings(
 	s cli.Streams, dir string, shouldPrint func(diag.Problem) bool,
 ) (*model.Application, simulator.Options, error) {
 	if err := appdir.CheckFolder(dir); err != nil {

@@ -55,7 +55,7 @@ func Command(s cli.Streams, h *reach.Host, restore *cobra.Command) *cobra.Comman
 		}
 	}
 
-	reach.InEnvironments(s, cmd)
+	reach.AddEnvironmentFlag(s, cmd)
 	return cmd
 }
 

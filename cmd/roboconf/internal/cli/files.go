@@ -56,8 +56,8 @@ func Cause(err error) error {
 	return err
 }
 
-// WriteWhole atomically writes a file with the content that fill produces.
-func WriteWhole(name string, fill func(to io.Writer) error) error {
+// WriteFileAtomically atomically writes a file with the content that fill produces.
+func WriteFileAtomically(name string, fill func(to io.Writer) error) error {
 	if err := atomicfile.WriteFunc(name, 0o644, fill); err != nil {
 		return i18n.Errorf("write %s: %w", name, err)
 	}

@@ -6,17 +6,17 @@ import (
 	"time"
 )
 
-// OneSignal is how long a repeated signal counts as the same one, because timeout(1) signals the program and its
-// process group, and npm forwards signals that the terminal already sent.
-const OneSignal = 300 * time.Millisecond
+// RepeatedSignalWindow is how long a repeated signal counts as the same one, because timeout(1) signals the program and
+// its process group, and npm forwards signals that the terminal already sent.
+const RepeatedSignalWindow = 300 * time.Millisecond
 
 // UntilSignal returns a context that is cancelled by the next signal, and not by ctx. If ctx is already cancelled,
-// signals are ignored for the duration OneSignal, because they repeat the signal that cancelled it.
+// signals are ignored for the duration RepeatedSignalWindow, because they repeat the signal that cancelled it.
 func UntilSignal(ctx context.Context, signals <-chan os.Signal) (context.Context, context.CancelFunc) {
 	next, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var ignoreUntil <-chan time.Time
 	if ctx.Err() != nil {
-		ignoreUntil = time.After(OneSignal)
+		ignoreUntil = time.After(RepeatedSignalWindow)
 	}
 
 	go func() {

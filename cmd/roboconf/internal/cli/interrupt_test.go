@@ -42,7 +42,7 @@ func TestOneSignalSentTwice(t *testing.T) {
 			t.Error("the same signal counts twice")
 		}
 
-		time.Sleep(2 * OneSignal)
+		time.Sleep(2 * RepeatedSignalWindow)
 		signals <- os.Interrupt
 		synctest.Wait()
 		if last.Err() == nil {

@@ -42,7 +42,7 @@ func SetupOf(h *reach.Host, dir string, lang diag.Language) setup.Application {
 			return secrets.Resolve(properties)
 		},
 		IsBackupPlace: func(address string) bool {
-			_, err := offsite.ParsePlace(address)
+			_, err := offsite.ParseStorage(address)
 			return err == nil
 		},
 		Machines: func(targets map[string]string) ([]map[string]string, error) {

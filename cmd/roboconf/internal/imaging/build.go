@@ -92,7 +92,7 @@ func (b Build) Run(ctx context.Context, t *template.Template) error {
 	q.Previous = file
 
 	if b.Environment == "" {
-		q.SeesFiles = e.Sees
+		q.SeesFiles = e.CanMountPath
 	} else if to, err := environment.Read(b.Dir, b.Environment); err == nil { // chooseEngine has reported errors
 		q.CopiesMounts, q.LosesWrites = to.CopiesMounts(), b.clusterTarget() != nil
 	}

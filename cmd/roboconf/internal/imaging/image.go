@@ -75,7 +75,7 @@ func buildCommand(s cli.Streams) *cobra.Command {
 			if packages == nil {
 				var err error
 				if images, err = readMachineImages(s, appdir.Of(args)); err == nil {
-					err = TrustedImages(s, appdir.Of(args))
+					err = CheckImagesTrusted(s, appdir.Of(args))
 				}
 
 				if err != nil {
@@ -160,9 +160,9 @@ func readMachineImages(s cli.Streams, dir string) ([]docker.Image, error) {
 	return list, nil
 }
 
-// TrustedImages returns an error if building the images would run their programs with this host's network and the
+// CheckImagesTrusted returns an error if building the images would run their programs with this host's network and the
 // user has not allowed that.
-func TrustedImages(s cli.Streams, dir string) error {
+func CheckImagesTrusted(s cli.Streams, dir string) error {
 	app, err := appfiles.Read(s, dir)
 	if err != nil {
 		return err
@@ -196,9 +196,11 @@ func listCommand(s cli.Streams) *cobra.Command {
 		Example: "  roboconf image list --format json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			write := map[string]func(cli.Streams, []docker.Made) error{
+			write := map[string]func(cli.Streams, []docker.PreparedImage) error{
 				"text": writeImages,
-				"json": func(s cli.Streams, list []docker.Made) error { return cli.WriteJSON(s.Out, list, "  ") },
+				"json": func(s cli.Streams, list []docker.PreparedImage) error {
+					return cli.WriteJSON(s.Out, list, "  ")
+				},
 			}[format]
 
 			return withEngine(cmd.Context(), func(e *docker.Engine) error {
@@ -215,7 +217,7 @@ func listCommand(s cli.Streams) *cobra.Command {
 	return cmd
 }
 
-func writeImages(s cli.Streams, list []docker.Made) error {
+func writeImages(s cli.Streams, list []docker.PreparedImage) error {
 	var rows [][]string
 	for _, i := range list {
 		created := i.Created.Local().Format("2006-01-02 15:04")
@@ -240,7 +242,7 @@ func saveCommand(s cli.Streams) *cobra.Command {
 			return withEngine(cmd.Context(), func(e *docker.Engine) error {
 				var tags []string
 				for _, i := range images {
-					tag, err := e.Existing(cmd.Context(), i)
+					tag, err := e.FindExistingTag(cmd.Context(), i)
 					if err != nil {
 						return err
 					} else if tag != "" && tag != i.Tag {
@@ -250,7 +252,7 @@ func saveCommand(s cli.Streams) *cobra.Command {
 					tags = append(tags, cmp.Or(tag, i.Tag))
 				}
 
-				return cli.WriteWhole(args[0],
+				return cli.WriteFileAtomically(args[0],
 					func(to io.Writer) error {
 						return e.Save(cmd.Context(), to, tags, s.Report)
 					})
@@ -294,7 +296,7 @@ func removeCommand(s cli.Streams) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withEngine(cmd.Context(), func(e *docker.Engine) error {
 				for _, tag := range args {
-					if err := e.Forget(cmd.Context(), tag); err != nil {
+					if err := e.RemoveOwnImage(cmd.Context(), tag); err != nil {
 						return err
 					}
 					s.Notify("removed %s", tag)

@@ -45,7 +45,7 @@ func pushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			}
 
 			t, err := deployment.ReadTemplate(dir, e.Name)
-			if err = cmp.Or(err, TrustedImages(s, dir)); err != nil {
+			if err = cmp.Or(err, CheckImagesTrusted(s, dir)); err != nil {
 				return err
 			}
 
@@ -131,7 +131,7 @@ func (b Build) pinPulledImages(ctx context.Context, e *docker.Engine, lock templ
 
 	for _, locked := range lock.Components {
 		if p := locked.Properties; err == nil && !cluster.IsBuilt(p) {
-			p[model.DockerImage], err = e.Pinned(ctx, p[model.DockerImage])
+			p[model.DockerImage], err = e.NameWithDigest(ctx, p[model.DockerImage])
 		}
 	}
 

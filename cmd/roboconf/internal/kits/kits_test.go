@@ -165,7 +165,7 @@ func TestAProjectHasNoSecrets(t *testing.T) {
 	}
 
 	maps.Copy(files, public)
-	must(t, course.Lay(from, files), os.Symlink("../outside", filepath.Join(from, "link")))
+	must(t, course.CreateFolder(from, files), os.Symlink("../outside", filepath.Join(from, "link")))
 
 	_, err := copyProject(t.Context(), from, to)
 	must(t, err)
@@ -179,7 +179,7 @@ func TestAProjectHasNoSecrets(t *testing.T) {
 func TestAPackageHasOneImageInAllApplications(t *testing.T) {
 	for _, sample := range []string{"hello", "stream"} {
 		dir := filepath.Join(t.TempDir(), "app")
-		must(t, scaffold.FromSample(dir, sample))
+		must(t, scaffold.CreateFromSample(dir, sample))
 		targets, _ := filepath.Glob(filepath.Join(dir, "graph/*/target.properties"))
 
 		text, err := os.ReadFile(targets[0])
@@ -206,7 +206,7 @@ func TestAPackageHasOneImageInAllApplications(t *testing.T) {
 }
 
 func TestAKitCanReadAllThatIsBuiltIn(t *testing.T) {
-	subjects := exerciseSubjects(course.Own().Exercises)
+	subjects := exerciseSubjects(course.Builtin().Exercises)
 	for _, s := range samples.All() {
 		subjects = append(subjects, sampleSubject(s, true))
 	}

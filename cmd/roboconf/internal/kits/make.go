@@ -145,7 +145,7 @@ func (m *kitMaker) chooseContents(ctx context.Context, o makeOptions) error {
 func (m *kitMaker) chooseCourse(o makeOptions) (err error) {
 	c := new(course.Course)
 	if o.course == "" {
-		c = course.Own()
+		c = course.Builtin()
 	} else if o.course != "none" {
 		if c, err = m.packCourse(o.course); err != nil {
 			return i18n.Errorf("read the exercises of %s: %w", o.course, err)
@@ -173,7 +173,7 @@ func (m *kitMaker) packCourse(from string) (*course.Course, error) {
 	}
 
 	m.index.Course = strings.TrimLeft(c.Name, ".") + course.Extension
-	return c, cli.WriteWhole(m.filesPath(m.index.Course), func(to io.Writer) error {
+	return c, cli.WriteFileAtomically(m.filesPath(m.index.Course), func(to io.Writer) error {
 		if !appdir.IsRegular(from) {
 			return course.Pack(to, os.DirFS(from))
 		}
@@ -233,7 +233,7 @@ func (m *kitMaker) chooseProject(ctx context.Context, dir string) error {
 	}
 
 	if appdir.IsApplication(dir) {
-		if err := imaging.TrustedImages(m.Streams, appdir.ModelOf(dir)); err != nil {
+		if err := imaging.CheckImagesTrusted(m.Streams, appdir.ModelOf(dir)); err != nil {
 			return err
 		}
 	}

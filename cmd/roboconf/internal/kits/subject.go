@@ -66,8 +66,8 @@ func exerciseSubjects(exercises []*course.Exercise) (list []subject) {
 	for _, e := range exercises {
 		if e.Engine {
 			list = append(list, subject{kind: Exercise, name: e.Name, creators: []func(string) error{
-				func(dir string) error { return course.Lay(dir, e.Start) },
-				func(dir string) error { return course.Lay(dir, e.Solution) },
+				func(dir string) error { return course.CreateFolder(dir, e.Start) },
+				func(dir string) error { return course.CreateFolder(dir, e.Solution) },
 			}})
 		}
 	}
@@ -93,9 +93,9 @@ func mentionsSample(e *course.Exercise, sample string) bool {
 // sampleSubject returns the subject for a sample. withNew adds the application that roboconf new makes of the sample,
 // which uses the newest Debian.
 func sampleSubject(s samples.Sample, withNew bool) subject {
-	copies := []func(string) error{func(dir string) error { return scaffold.Copy(dir, s, "") }}
+	copies := []func(string) error{func(dir string) error { return scaffold.CopySample(dir, s, "") }}
 	if withNew {
-		copies = append(copies, func(dir string) error { return scaffold.Copy(dir, s, s.Name) })
+		copies = append(copies, func(dir string) error { return scaffold.CopySample(dir, s, s.Name) })
 	}
 	return subject{kind: Sample, name: s.Name, creators: copies}
 }
@@ -187,7 +187,8 @@ func (n *imageNeeds) addApplication(dir, work string, shell func(string) (string
 
 	with := t.WithImages(lock)
 	machines := container.Images(with.App, with.Targets)
-	if at := slices.IndexFunc(machines, func(i docker.Image) bool { return i.Foreign() == ofComponent }); at >= 0 {
+	if at := slices.IndexFunc(machines,
+		func(i docker.Image) bool { return i.UserBaseImage() == ofComponent }); at >= 0 {
 		return i18n.Errorf("a machine installs %s on the image of a component; install that in a Dockerfile",
 			strings.Join(machines[at].Packages, ", "))
 	}

@@ -45,7 +45,7 @@ func Survey(ctx context.Context) (list []Readiness, err error) {
 	}
 	defer os.RemoveAll(work)
 
-	subjects := append(exerciseSubjects(course.Own().Exercises), packageSubjects()...)
+	subjects := append(exerciseSubjects(course.Builtin().Exercises), packageSubjects()...)
 	for _, s := range samples.All() {
 		subjects = append(subjects, sampleSubject(s, false))
 	}
@@ -110,7 +110,7 @@ func (s subject) findMissing(ctx context.Context, e *docker.Engine, work string)
 
 	for _, i := range n.machines {
 		var has docker.Outline
-		tag, err := e.Existing(ctx, i)
+		tag, err := e.FindExistingTag(ctx, i)
 		if err == nil && tag != "" {
 			has, err = e.Outline(ctx, tag, "")
 		}
@@ -123,7 +123,7 @@ func (s subject) findMissing(ctx context.Context, e *docker.Engine, work string)
 	}
 
 	for _, q := range n.builds {
-		more, err := build.Lacks(ctx, &docker.Builder{Engine: e}, q)
+		more, err := build.MissingOffline(ctx, &docker.Builder{Engine: e}, q)
 		if err != nil {
 			return nil, err
 		}

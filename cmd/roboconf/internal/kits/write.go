@@ -148,7 +148,7 @@ func (m *kitMaker) addImages(ctx context.Context, e *docker.Engine, w *kitfile.W
 func (m *kitMaker) writeKit(ctx context.Context, e *docker.Engine, images map[string]string) error {
 	m.Notify("saving %s", m.file)
 	var fingerprint string
-	err := cli.WriteWhole(m.file, func(to io.Writer) error {
+	err := cli.WriteFileAtomically(m.file, func(to io.Writer) error {
 		w, err := kitfile.NewWriter(to)
 		if err != nil {
 			return err

@@ -43,7 +43,7 @@ func (o *backupOptions) addFlags(cmd *cobra.Command, s cli.Streams) *cobra.Comma
 	cmd.Args = cli.ExactArgs(1)
 	cmd.Flags().StringVar(&o.site, "site", "", "the application; by default the current folder")
 	cmd.Flags().StringVar(&o.passphraseFile, "passphrase-file", "", "a file with the passphrase of the backup")
-	reach.InEnvironments(s, cmd)
+	reach.AddEnvironmentFlag(s, cmd)
 	return cmd
 }
 
@@ -220,7 +220,7 @@ func (o *backupOptions) restore(cmd *cobra.Command, s cli.Streams, h *reach.Host
 	}
 	defer disconnect()
 
-	reach.AnswerQuestions(cmd, s, c)
+	reach.EnableConfirmation(cmd, s, c)
 
 	if err := b.sendToManager(cmd.Context(), *c, o.withoutMachines, s.Report); err != nil {
 		return err

@@ -76,10 +76,10 @@ func runDown(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string, vo
 	}
 
 	if !byDefault {
-		h.NameEnvironment(reference, d)
+		h.AnnounceEnvironment(reference, d)
 	}
 
-	reach.AnswerQuestions(cmd, s, d.Client)
+	reach.EnableConfirmation(cmd, s, d.Client)
 
 	err = removeDeployment(cmd.Context(), s, d, api.RemovalRequest{Lost: lostHosts(cmd), Volumes: volumes})
 	if !errors.Is(err, api.ErrNoDeployment) {
@@ -204,7 +204,7 @@ func defaultToRemove(ctx context.Context, s cli.Streams, h *reach.Host, current 
 	}
 
 	if f, found := scope.DefaultToRemove(); found {
-		h.NameDefault(scope, f)
+		h.AnnounceDefault(scope, f)
 		return f.Domain, nil
 	}
 

@@ -53,7 +53,7 @@ func DriftCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 
-			reach.AnswerQuestions(cmd, s, d.Client)
+			reach.EnableConfirmation(cmd, s, d.Client)
 
 			list, err := client.Get(cmd.Context(), d.Client, api.GetDrifts, api.None{})
 			if err != nil {

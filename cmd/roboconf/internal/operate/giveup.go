@@ -32,7 +32,7 @@ func GiveUpCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 
-			reach.AnswerQuestions(cmd, s, d.Client)
+			reach.EnableConfirmation(cmd, s, d.Client)
 
 			lost, err := client.Get(cmd.Context(), d.Client, api.PostLostHost, api.LostHostRequest{Host: args[0]})
 			if err != nil {

@@ -53,7 +53,7 @@ func volumeCopyCommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 		}),
 	}
 
-	reach.InEnvironments(s, list...)
+	reach.AddEnvironmentFlag(s, list...)
 	return list
 }
 

@@ -190,9 +190,9 @@ func askApp(ctx context.Context, s cli.Streams, apps []string) (string, error) {
 	}
 }
 
-// LacksModel returns the file from which a project can get a model. It returns "" if the project has a model, or has no
-// such file.
-func LacksModel(dir string) string {
+// FindModelSource returns the file from which a project can get a model. It returns "" if the project has a model, or
+// has no such file.
+func FindModelSource(dir string) string {
 	if hasModel(dir) {
 		return ""
 	}
@@ -227,7 +227,7 @@ func projectsBelow(dir string) (names []string) {
 // OfferInit returns the folder of the application. For a project without a model, it asks whether to create one.
 // Without a terminal, it returns an error that names the command instead.
 func OfferInit(ctx context.Context, s cli.Streams, dir string) (string, error) {
-	file := LacksModel(dir)
+	file := FindModelSource(dir)
 	if file == "" {
 		if below := projectsBelow(dir); below != nil {
 			return "", i18n.Errorf("this folder has no model, but projects are below it; go to one of: %s",
@@ -242,7 +242,7 @@ func OfferInit(ctx context.Context, s cli.Streams, dir string) (string, error) {
 			dir, _ = appdir.SourcesAbove()
 		}
 
-		file = cmp.Or(LacksModel(dir), scaffold.FindSource(dir))
+		file = cmp.Or(FindModelSource(dir), scaffold.FindSource(dir))
 		if file == "" {
 			return dir, nil
 		}
@@ -287,7 +287,7 @@ func initCommandLine(root string) string {
 // WarnIfOutdated prints a line if the files of a project no longer match its model. It returns that line, or "" if they
 // match.
 func WarnIfOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
-	if file := LacksModel(model); file != "" {
+	if file := FindModelSource(model); file != "" {
 		s.Notify("this project has no model yet; create it from its %s with: %s", file, initCommandLine(model))
 	}
 	return cmp.Or(warnIfInitOutdated(ctx, s, model), warnIfAppOutdated(ctx, s, model))
@@ -295,7 +295,7 @@ func WarnIfOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text 
 
 // warnIfInitOutdated implements WarnIfOutdated for the model that init wrote.
 func warnIfInitOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
-	line := scaffold.Outdated(ctx, model, os.LookupEnv)
+	line := scaffold.OutdatedReason(ctx, model, os.LookupEnv)
 	if line != "" {
 		line = i18n.Textf("%s; update the model with: %s", line, initCommandLine(workspace.RootOf(model)))
 		s.Notify("%s", line)
@@ -350,7 +350,7 @@ func ForTerminal(s cli.Streams, offered string) *tui.Projects {
 		}, nil
 	}
 
-	lacks := func(dir string) bool { return LacksModel(dir) != "" }
+	lacks := func(dir string) bool { return FindModelSource(dir) != "" }
 	return &tui.Projects{Offered: offered, Plan: plan, LacksModel: lacks}
 }
 
@@ -363,9 +363,9 @@ func warnIfAppOutdated(ctx context.Context, s cli.Streams, model string) i18n.Te
 	return line
 }
 
-// Created translates a new application into the language of the user. err is the result of creating it, and is returned
-// unchanged if it is not nil.
-func Created(s cli.Streams, dir string, err error) error {
+// TranslateCreated translates a new application into the language of the user. err is the result of creating it, and is
+// returned unchanged if it is not nil.
+func TranslateCreated(s cli.Streams, dir string, err error) error {
 	if err != nil {
 		return err
 	}

@@ -82,7 +82,7 @@ func (o newOptions) meansInit(cmd *cobra.Command, dir string) bool {
 }
 
 func (o newOptions) createFromSample(s cli.Streams, dir string) error {
-	if err := Created(s, dir, scaffold.FromSample(dir, o.from)); err != nil {
+	if err := TranslateCreated(s, dir, scaffold.CreateFromSample(dir, o.from)); err != nil {
 		return err
 	}
 	s.Notify("created %s; open it with: roboconf %s", dir, shellword.File(dir))
@@ -90,7 +90,7 @@ func (o newOptions) createFromSample(s cli.Streams, dir string) error {
 }
 
 func createEmpty(s cli.Streams, dir string) error {
-	if err := Created(s, dir, scaffold.Empty(dir)); err != nil {
+	if err := TranslateCreated(s, dir, scaffold.CreateEmpty(dir)); err != nil {
 		return err
 	}
 

@@ -25,7 +25,7 @@ func (o newOptions) createFromCompose(ctx context.Context, s cli.Streams, dir st
 		return err
 	}
 
-	if err := Created(s, dir, scaffold.FromCompose(dir, app, s.Language())); err != nil {
+	if err := TranslateCreated(s, dir, scaffold.CreateFromCompose(dir, app, s.Language())); err != nil {
 		return err
 	}
 

@@ -176,7 +176,7 @@ func (h *Host) Choose(ctx context.Context, named string) (Deployed, error) {
 		return Deployed{}, cmp.Or(h.CheckLostState(ctx, scope), scope.noDefaultError())
 	}
 
-	h.NameDefault(scope, f)
+	h.AnnounceDefault(scope, f)
 	return h.ConnectTo(ctx, f)
 }
 
@@ -194,7 +194,7 @@ func (h *Host) chooseNamed(ctx context.Context, named string) (Deployed, error) 
 	if named == "" {
 		h.notifyOnce(i18n.Textf("no application was named: this acts on %s", d.Name))
 	} else {
-		h.NameEnvironment(named, d)
+		h.AnnounceEnvironment(named, d)
 	}
 
 	return d, nil
@@ -242,7 +242,7 @@ func (h *Host) ChooseReference(named string) (string, error) {
 		return appdir.Current(), nil
 	}
 
-	h.NameDefault(scope, f)
+	h.AnnounceDefault(scope, f)
 	if scope.inApplication() {
 		return deployment.In(scope.Project.Dir, f.Environment), nil
 	}
@@ -279,13 +279,13 @@ func (h *Host) DeploymentsOf(dir string) []deployment.Record {
 	return own
 }
 
-// NameDefault tells the user which deployment was chosen, unless it is the lab of the current application.
-func (h *Host) NameDefault(scope Scope, f deployment.Record) {
+// AnnounceDefault tells the user which deployment was chosen, unless it is the lab of the current application.
+func (h *Host) AnnounceDefault(scope Scope, f deployment.Record) {
 	switch {
 	// The lab of the current application is the expected default, and needs no notice.
 	case scope.HasLab():
 	case scope.inApplication():
-		h.NameEnvironment("", Deployed{Name: f.Name, Environment: f.Environment})
+		h.AnnounceEnvironment("", Deployed{Name: f.Name, Environment: f.Environment})
 	case f.Environment == "":
 		h.notifyOnce(i18n.Textf("no application was named: this acts on the lab of %s (%s)", f.Name, f.Source))
 	default:
@@ -294,17 +294,17 @@ func (h *Host) NameDefault(scope Scope, f deployment.Record) {
 	}
 }
 
-// NameEnvironment tells the user in which environment the deployment runs, unless the reference named already includes
-// the environment.
-func (h *Host) NameEnvironment(named string, d Deployed) {
+// AnnounceEnvironment tells the user in which environment the deployment runs, unless the reference named already
+// includes the environment.
+func (h *Host) AnnounceEnvironment(named string, d Deployed) {
 	if _, name := deployment.SplitReference(named); name == "" && d.Environment != "" {
 		h.notifyOnce(i18n.Textf("no environment was named: this acts on %s in %s", d.Name, d.Environment))
 	}
 }
 
-// NameSimulation tells the user that the command simulates the files of an application. It does so only if the
+// AnnounceSimulation tells the user that the command simulates the files of an application. It does so only if the
 // application may run in an environment, which the user could ask instead.
-func (h *Host) NameSimulation(dir string) {
+func (h *Host) AnnounceSimulation(dir string) {
 	hint := environment.ElsewhereHint(dir)
 	if running := h.DeploymentsOf(dir); len(running) > 0 && running[0].Environment != "" {
 		hint = i18n.Textf("; to ask an environment, add %s", formatAtFlags(running))

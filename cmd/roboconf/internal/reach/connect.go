@@ -110,7 +110,7 @@ func (h *Host) OpenRemote(dir, name string, o remote.Options) (*remote.Applicati
 	o.Programs = Programs(o.Progress)
 	o.Committed = server.Committed()
 	o.Dir = dir
-	o.Serve = ServeWord
+	o.Serve = ServeSubcommand
 	o.CommandLine = appdir.SelectorOf(dir,
 		name).Command
 
@@ -292,7 +292,7 @@ func (h *Host) MaybeDeployed(ctx context.Context, reference string) (d Deployed,
 	d, err = h.FindDeployed(ctx, reference)
 	if _, environment := deployment.SplitReference(reference); errors.Is(err, api.ErrNoDeployment) &&
 		environment == "" {
-		h.NameSimulation(reference)
+		h.AnnounceSimulation(reference)
 		return d, false, nil
 	}
 	return d, err == nil, err

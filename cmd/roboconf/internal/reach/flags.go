@@ -18,12 +18,12 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
-// InEnvironments adds the flag --at to commands and their subcommands, so that they can act on a deployment in an
+// AddEnvironmentFlag adds the flag --at to commands and their subcommands, so that they can act on a deployment in an
 // environment, wherever its manager runs. It wraps RunE to add the environment to the argument or flag that names the
 // application.
-func InEnvironments(s cli.Streams, commands ...*cobra.Command) {
+func AddEnvironmentFlag(s cli.Streams, commands ...*cobra.Command) {
 	for _, cmd := range commands {
-		InEnvironments(s, cmd.Commands()...)
+		AddEnvironmentFlag(s, cmd.Commands()...)
 
 		if cmd.RunE == nil {
 			continue

@@ -88,7 +88,7 @@ func (h *Host) checkPreviousServer(ctx context.Context, dir, name string) error 
 	all.Wait()
 
 	if server := cmp.Or(found...); server != "" {
-		return remote.LineRemoved(name, server)
+		return remote.OneServerRemovedError(name, server)
 	}
 
 	return nil

@@ -45,16 +45,16 @@ func (h *Host) Close() {
 	}
 }
 
-// BrokerWord is the hidden command that starts this program as the broker of a deployment whose machines cannot reach
-// this host.
-const BrokerWord = "__broker"
+// BrokerSubcommand is the hidden command that starts this program as the broker of a deployment whose machines cannot
+// reach this host.
+const BrokerSubcommand = "__broker"
 
-// AgentWord is the hidden command that starts this program as an agent, so that machines without network need only one
-// program.
-const AgentWord = "__agent"
+// AgentSubcommand is the hidden command that starts this program as an agent, so that machines without network need
+// only one program.
+const AgentSubcommand = "__agent"
 
-// ManageWord is the hidden command that starts this program as the manager of a deployment, in the background.
-const ManageWord = "__manage"
+// ManageSubcommand is the hidden command that starts this program as the manager of a deployment, in the background.
+const ManageSubcommand = "__manage"
 
 // Program returns the configuration with which gateways and managers run the deployments that are stored below root.
 func (h *Host) Program(root string) (server.Program, error) {
@@ -70,13 +70,13 @@ func (h *Host) Program(root string) (server.Program, error) {
 
 	return server.Program{
 		Version: h.Version,
-		Manage:  []string{self, ManageWord},
+		Manage:  []string{self, ManageSubcommand},
 		Copies:  copies,
 		Options: deployment.Options{
 			Root:      root,
 			Platforms: h.Platforms(),
-			Brokers:   h.Brokers(self, BrokerWord),
-			Agent:     []string{self, AgentWord},
+			Brokers:   h.Brokers(self, BrokerSubcommand),
+			Agent:     []string{self, AgentSubcommand},
 			Durations: player.Durations,
 			Secret:    OwnSecret,
 		},
@@ -87,12 +87,12 @@ func (h *Host) Program(root string) (server.Program, error) {
 func Programs(progress func(i18n.Text)) linuxbin.Finder {
 	self, _ := os.Executable() // after an error, the finder reports what is missing
 	root, _ := deployment.Root(os.Getenv)
-	return linuxbin.New([]string{self, AgentWord}, root, progress)
+	return linuxbin.New([]string{self, AgentSubcommand}, root, progress)
 }
 
-// ServeWord is the hidden command that starts this program as the gateway for a client on another host. The gateway
-// communicates over standard input and output.
-const ServeWord = "__serve"
+// ServeSubcommand is the hidden command that starts this program as the gateway for a client on another host. The
+// gateway communicates over standard input and output.
+const ServeSubcommand = "__serve"
 
 // LabKind is a combination of --machines and --recipes that the terminal offers.
 type LabKind struct {

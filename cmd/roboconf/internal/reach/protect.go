@@ -28,20 +28,20 @@ func AddConfirm(cmd *cobra.Command) {
 }
 
 // ChooseToChange is like Choose, but for a command with --site that changes the deployment. It also sets up the client
-// to confirm the change, see AnswerQuestions.
+// to confirm the change, see EnableConfirmation.
 func (h *Host) ChooseToChange(cmd *cobra.Command, s cli.Streams) (Deployed, error) {
 	d, err := h.Choose(cmd.Context(), SiteFlag(cmd).Value.String())
 	if err != nil {
 		return d, err
 	}
 
-	AnswerQuestions(cmd, s, d.Client)
+	EnableConfirmation(cmd, s, d.Client)
 	return d, nil
 }
 
-// AnswerQuestions configures a client to confirm dangerous requests with the value of --confirm, or else by asking the
-// user in the terminal. The server decides which requests need a confirmation.
-func AnswerQuestions(cmd *cobra.Command, s cli.Streams, c *client.Client) {
+// EnableConfirmation configures a client to confirm dangerous requests with the value of --confirm, or else by asking
+// the user in the terminal. The server decides which requests need a confirmation.
+func EnableConfirmation(cmd *cobra.Command, s cli.Streams, c *client.Client) {
 	terminal := cli.TerminalOf(s.In)
 	c.Caller.Confirmed, _ = cmd.Flags().GetString("confirm") // the commands that call this have the flag
 	c.Caller.Interactive = terminal != nil

@@ -251,7 +251,7 @@ func (s *Session) runRounds() {
 		if r := s.nextRound(); r != nil {
 			s.copier.playRound(s.ctx, r)
 
-			if s.ctx.Err() == nil && r.Worth() {
+			if s.ctx.Err() == nil && r.IsWorthReporting() {
 				r.Took = time.Since(r.At)
 				s.report(r.Save)
 			}

@@ -78,7 +78,7 @@ func calibrateProfile(ctx context.Context, s cli.Streams, d reach.Deployed) erro
 		return i18n.Errorf("calibrate from %s: nothing was started yet", d.Name)
 	}
 
-	app, settings, err := appfiles.Runnable(s, d.Source)
+	app, settings, err := appfiles.LoadRunnable(s, d.Source)
 	if err != nil {
 		return err
 	}

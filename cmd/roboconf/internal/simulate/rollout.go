@@ -95,7 +95,7 @@ func (o simOptions) runRollout(ctx context.Context, s cli.Streams, dir string) e
 		return i18n.Errorf("%s has no environment %s; %s", dir, o.to, appdir.EnvironmentsOf(project))
 	}
 
-	_, settings, err := appfiles.Runnable(s, dir)
+	_, settings, err := appfiles.LoadRunnable(s, dir)
 	if err != nil {
 		return err
 	}

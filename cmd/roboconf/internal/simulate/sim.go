@@ -88,7 +88,7 @@ func SimCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func (o simOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir string) error {
 	write := map[string]func(cli.Streams, *simulator.Report) error{"text": reportRun, "json": reportRunJSON}[o.format]
 
-	app, settings, err := appfiles.Runnable(s, dir)
+	app, settings, err := appfiles.LoadRunnable(s, dir)
 	if err != nil {
 		return err
 	}

@@ -102,7 +102,9 @@ func TestCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 // run plays the scenarios, searches for harmful stories, saves the findings and prints the result. If mayAsk is set, it
 // may offer to open the first failure in the timeline.
 func (o testOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir string, mayAsk bool) error {
-	app, settings, err := appfiles.RunnableWarning(s, dir, func(p diag.Problem) bool { return p.Level() != diag.Hint })
+	app, settings, err := appfiles.LoadRunnableWithWarnings(s, dir, func(p diag.Problem) bool {
+		return p.Level() != diag.Hint
+	})
 	if err != nil {
 		return err
 	}

@@ -50,7 +50,7 @@ func (o weakOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, name
 	if err != nil {
 		return err
 	}
-	loaded, settings, err := appfiles.Runnable(s, dir)
+	loaded, settings, err := appfiles.LoadRunnable(s, dir)
 	if err != nil {
 		return err
 	}
@@ -153,7 +153,7 @@ func (o weakOptions) applyFix(ctx context.Context, s cli.Streams, app harden.App
 	}
 
 	app.IsBackupPlace = func(address string) bool {
-		_, err := offsite.ParsePlace(address)
+		_, err := offsite.ParseStorage(address)
 		return err == nil
 	}
 

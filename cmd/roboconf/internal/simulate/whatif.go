@@ -123,7 +123,7 @@ func simulateChange(
 		return o, 0, err
 	}
 
-	app, settings, err := appfiles.Runnable(s, dir)
+	app, settings, err := appfiles.LoadRunnable(s, dir)
 	if err != nil {
 		return o, 0, err
 	}
@@ -158,9 +158,9 @@ func simulateChange(
 			faults = append(faults, f.Fault)
 		}
 
-		whatif.Complete(w, view.App.Instances)
-		whatif.Bring(w, view.App.Statuses, faults)
-		whatif.Steer(w, view.App.Automation)
+		whatif.AddMissingInstances(w, view.App.Instances)
+		whatif.Reproduce(w, view.App.Statuses, faults)
+		whatif.CopyAutomation(w, view.App.Automation)
 
 		return w
 	}

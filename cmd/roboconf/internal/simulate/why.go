@@ -82,7 +82,7 @@ func (o whyOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, named
 		}
 	}
 
-	app, settings, err := appfiles.Runnable(s, dir)
+	app, settings, err := appfiles.LoadRunnable(s, dir)
 	if err != nil {
 		return err
 	}

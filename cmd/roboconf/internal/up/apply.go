@@ -205,7 +205,8 @@ func (u *runner) submitPlan(ctx context.Context, p api.Plan, pushImages func() e
 		u.backupServer().Admit(ctx, u.out.streams.Report)
 	}
 
-	acts := p.Doable > 0 || (p.Empty && (preferences.In(u.dir) || len(p.ChangedSettings) > 0)) // settings are not steps
+	// settings are not steps
+	acts := p.Doable > 0 || (p.Empty && (preferences.Exist(u.dir) || len(p.ChangedSettings) > 0))
 
 	if err := u.imageBuild(u.dir, u.out.progress).Restore(ctx, u.client, p); err != nil {
 		return err

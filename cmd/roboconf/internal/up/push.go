@@ -145,7 +145,7 @@ func checkManagerMoved(h *reach.Host, dir string, e environment.Environment) err
 
 	if f, err := h.At(root).Find(deployment.In(dir, e.Name)); err == nil {
 		if e.OneServer() && !target.OnOneServer(f.Target) {
-			return i18n.Errorf("%s", environment.LineAdded(e.Name))
+			return i18n.Errorf("%s", environment.OneServerAddedText(e.Name))
 		}
 		return i18n.Errorf("%s runs with a manager on this host; first end that with roboconf down %s",
 			deployment.In(f.Name, e.Name), f.Domain)

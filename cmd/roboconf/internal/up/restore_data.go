@@ -142,7 +142,7 @@ func (o restoreOptions) replaceData(cmd *cobra.Command, s cli.Streams, dir strin
 		}
 	}
 
-	reach.AnswerQuestions(cmd, s, d.Client)
+	reach.EnableConfirmation(cmd, s, d.Client)
 	to := backups.Server{Client: d.Client, Streams: s, Dir: dir, Environment: o.environment}
 	if err = to.Restore(ctx, o.id, o.file); err == nil {
 		to.Admit(ctx, s.Report) // the server has its key only now, and the next plan is not its first one

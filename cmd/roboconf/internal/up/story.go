@@ -75,7 +75,7 @@ func (u *runner) playScenario(ctx context.Context, g *server.Gateway) error {
 			func(r api.Report) { out.notify(r.Text) }); err == nil {
 			out.notify("%s is undeployed and its machines are removed", running.Name)
 			var removal api.Removal
-			removal.KeptVolumes, err = running.Current().Volumes().Leave(context.WithoutCancel(ctx), false)
+			removal.KeptVolumes, err = running.Current().Volumes().RemoveOrKeep(context.WithoutCancel(ctx), false)
 			display.ReportKeptVolumes(out.streams, out.selector, removal)
 		}
 	}

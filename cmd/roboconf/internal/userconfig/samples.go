@@ -28,7 +28,7 @@ func Sample(s samples.Sample, lang diag.Language, env func(string) string) (stri
 		return "", i18n.Errorf("open the sample %s: create %s: %w", s.Name, filepath.Dir(dir), errors.Unwrap(err))
 	}
 
-	if err := scaffold.Copy(dir, s, ""); err != nil {
+	if err := scaffold.CopySample(dir, s, ""); err != nil {
 		return "", i18n.Errorf("open the sample %s: create %s: %w", s.Name, dir, err)
 	}
 
@@ -78,7 +78,7 @@ func copyTourSample(lang diag.Language) (string, error) {
 	}
 
 	dir = filepath.Join(dir, lamp.Name)
-	if err := scaffold.Copy(dir, lamp, ""); err != nil {
+	if err := scaffold.CopySample(dir, lamp, ""); err != nil {
 		return dir, err
 	}
 

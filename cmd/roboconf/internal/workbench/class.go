@@ -50,7 +50,7 @@ func ClassCommand(s cli.Streams) *cobra.Command {
 // findClass returns the course that the arguments name, and the file in which its class is stored.
 func findClass(args []string) (c *course.Course, file string, err error) {
 	if len(args) == 0 {
-		c = course.Own()
+		c = course.Builtin()
 	} else if c, err = openCourse(args[0]); err != nil {
 		return nil, "", err
 	}
@@ -94,7 +94,7 @@ func runClass(ctx context.Context, s cli.Streams, args []string, o trainer.Optio
 	}
 
 	if plain || cli.TerminalOf(s.In) == nil || cli.TerminalOf(s.Out) == nil || os.Getenv("TERM") == "dumb" {
-		classview.Speak(ctx, cfg, s.In, func(line i18n.Text) { s.Print(line) })
+		classview.RunPlain(ctx, cfg, s.In, func(line i18n.Text) { s.Print(line) })
 	} else {
 		err = classview.Show(ctx, cfg, server.Moved, s.In, s.Out)
 	}

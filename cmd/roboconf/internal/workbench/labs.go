@@ -119,12 +119,15 @@ func (l *labs) unpreparedError(ctx context.Context, reference string) error {
 		return err
 	}
 
-	return &live.Unprepared{Plan: p.Lines, Open: func(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
-		return l.connect(ctx, reference, api.ManagerRequest{
-			Keep:     true,
-			Approval: api.Approval{Shown: p.Digest},
-		}, progress)
-	}}
+	return &live.UnpreparedError{
+		Plan: p.Lines,
+		Open: func(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
+			return l.connect(ctx, reference, api.ManagerRequest{
+				Keep:     true,
+				Approval: api.Approval{Shown: p.Digest},
+			}, progress)
+		},
+	}
 }
 
 // newLabOpener returns the function that opens a lab with the given kind of machines and recipes.
@@ -308,7 +311,7 @@ func addImageHooks(in *lab.Deployment, b imaging.Build) {
 	}
 
 	in.Build = func(ctx context.Context, progress func(i18n.Text)) error {
-		if reason := scaffold.Outdated(ctx, b.Dir, os.LookupEnv); reason != "" {
+		if reason := scaffold.OutdatedReason(ctx, b.Dir, os.LookupEnv); reason != "" {
 			return i18n.Errorf("%s; ^K I updates the model", reason)
 		}
 

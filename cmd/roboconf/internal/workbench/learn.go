@@ -62,7 +62,7 @@ func LearnCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 // builtInCourseLoader returns a function that reads the built-in course, with the user's saved work.
 func builtInCourseLoader(lang diag.Language) func() *tui.Course {
-	return func() *tui.Course { return withSavedWork(course.Own(), lang) }
+	return func() *tui.Course { return withSavedWork(course.Builtin(), lang) }
 }
 
 // withSavedWork adds the saved work of the user to a course.
@@ -82,7 +82,7 @@ func withSavedWork(c *course.Course, lang diag.Language) *tui.Course {
 		Course: c,
 		Open:   on(desk.Open),
 		Reset:  on(desk.Reset),
-		Back:   on(desk.Back),
+		Back:   on(desk.UndoReset),
 		Solved: map[string]bool{},
 	}
 
@@ -112,7 +112,7 @@ func openDesk(c *course.Course) (course.Desk, error) {
 
 // courseFromArgs returns the course for the arguments of learn, which name a course, an exercise, or both.
 func courseFromArgs(args []string, lang diag.Language) (*tui.Course, error) {
-	c := withSavedWork(course.Own(), lang)
+	c := withSavedWork(course.Builtin(), lang)
 	if len(args) > 0 && c.Find(args[0]) < 0 {
 		theirs, err := openCourse(args[0])
 		if errors.Is(err, fs.ErrNotExist) {
@@ -158,7 +158,7 @@ func learnListCommand(s cli.Streams) *cobra.Command {
 		Example: "  roboconf learn list\n  roboconf learn list --lang fr workshop.exercises",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c := course.Own()
+			c := course.Builtin()
 			if len(args) > 0 {
 				var err error
 				if c, err = openCourse(args[0]); err != nil {
@@ -278,7 +278,7 @@ func learnPackCommand(s cli.Streams) *cobra.Command {
 				out = c.Name + course.Extension
 			}
 
-			if err := cli.WriteWhole(out,
+			if err := cli.WriteFileAtomically(out,
 				func(w io.Writer) error { return course.Pack(w, os.DirFS(args[0])) }); err != nil {
 				return i18n.Errorf("pack %s: %w", args[0], err)
 			}
@@ -310,7 +310,7 @@ func learnUnpackCommand(s cli.Streams) *cobra.Command {
 				return i18n.Errorf("unpack %s: %w", args[0], err)
 			}
 
-			if err := course.Lay(args[1], files); err != nil {
+			if err := course.CreateFolder(args[1], files); err != nil {
 				return err
 			}
 

@@ -53,7 +53,7 @@ func Open(
 		cfg.Record = &record
 	}
 
-	if dir := appdir.Of(args); traceFile == "" && projects.LacksModel(dir) != "" && !hasApplications(dir) {
+	if dir := appdir.Of(args); traceFile == "" && projects.FindModelSource(dir) != "" && !hasApplications(dir) {
 		cfg.Projects = projects.ForTerminal(s, dir)
 		return runTerminal(ctx, s, h, cfg, domain, plain)
 	}
@@ -101,12 +101,12 @@ func runTerminal(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Conf
 	cfg.Copy = clipboard.Copy
 	cfg.ReadLimits = appfiles.ReadLimits
 
-	cfg.CreateEmpty = func(dir string) error { return projects.Created(s, dir, scaffold.Empty(dir)) }
+	cfg.CreateEmpty = func(dir string) error { return projects.TranslateCreated(s, dir, scaffold.CreateEmpty(dir)) }
 	cfg.Create = func(dir string) error {
 		if appdir.HasProcfile(dir) {
 			return cfg.CreateEmpty(dir)
 		}
-		return projects.Created(s, dir, scaffold.WithParents(dir))
+		return projects.TranslateCreated(s, dir, scaffold.CreateEmptyWithParents(dir))
 	}
 
 	cfg.Projects = cmp.Or(cfg.Projects, projects.ForTerminal(s, ""))
@@ -139,7 +139,7 @@ func runTerminal(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Conf
 
 	terminal := cli.IsTerminal(s.In) && cli.IsTerminal(s.Out)
 	if plain || (terminal && os.Getenv("TERM") == "dumb") {
-		err := tui.Speak(ctx, cfg, s.In, s.Out, cli.IsTerminal(s.In))
+		err := tui.RunPlain(ctx, cfg, s.In, s.Out, cli.IsTerminal(s.In))
 		return errors.Join(err, openLabs.closeAll(context.WithoutCancel(ctx)))
 	}
 

@@ -98,7 +98,7 @@ func (sidecarBroker) Remove(ctx context.Context, d brokers.Deployment) error {
 	}
 	defer engine.Close()
 
-	return engine.RemoveBeside(ctx, d.Domain)
+	return engine.RemoveSidecar(ctx, d.Domain)
 }
 
 // sidecarUsers adapts the users of a sidecar to bus.Accounts.

@@ -88,9 +88,9 @@ func (c *session) startMachine(ctx context.Context, progress func(i18n.Text)) er
 	spec, complete := c.spec, c.isComplete()
 	if !complete { // Azure creates a machine in parts, so an existing one may still need user data
 		progress("creating the server")
-		first, err := c.access.Boot(&spec, c.Dir, slices.Sorted(maps.Keys(c.OwnKeys())), c.powerOffTime())
+		first, err := c.access.SetUserData(&spec, c.Dir, slices.Sorted(maps.Keys(c.OwnKeys())), c.powerOffTime())
 		if err == nil {
-			err = c.access.Remember(spec.Key, first)
+			err = c.access.RecordAdmitted(spec.Key, first)
 		}
 
 		if err != nil {
@@ -192,7 +192,7 @@ func (c *session) finishSetup(ctx context.Context, label hostKeyLabel) (_ hostKe
 
 	// sshd restarts to load its new key
 	restarts := func(err error) bool { return label.temporary != "" && target.MayRetry(err) }
-	if err := retryTransient(ctx, restarts, func() error { return run.SetEnd(c.powerOffTime()) }); err != nil {
+	if err := retryTransient(ctx, restarts, func() error { return run.SetPowerOffTime(c.powerOffTime()) }); err != nil {
 		return label, err
 	}
 
@@ -214,7 +214,7 @@ func (c *session) learnHostKey(ctx context.Context, temporaryKey string) (key st
 	}
 
 	if err == nil && c.access.Admitted(c.spec.Key, temporaryKey) {
-		err = c.access.Remember(c.spec.Key, key)
+		err = c.access.RecordAdmitted(c.spec.Key, key)
 	}
 
 	return key, err

@@ -202,7 +202,7 @@ func (s Server) Find(ctx context.Context) (m remote.RunningMachine, err error) {
 func (s Server) Remove(ctx context.Context, volume bool, progress func(i18n.Text)) error {
 	return s.withSession(ctx, environment.Open, func(c *session) error {
 		if len(c.olderMachines) > 0 && !c.exists() {
-			return i18n.Errorf("%s", environment.LineAdded(c.Environment))
+			return i18n.Errorf("%s", environment.OneServerAddedText(c.Environment))
 		}
 
 		if c.exists() && !volume && !c.hasVolume() && c.isComplete() {
