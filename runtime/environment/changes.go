@@ -9,8 +9,9 @@ import (
 	"github.com/roboconf/workbench/internal/config"
 )
 
-// ReplaceChanges replaces the exports, bindings, variables and disposable components in the file of an environment with
-// the ones in c. The file is not touched if it already has them, and is created if it does not exist.
+// ReplaceChanges replaces the exports, bindings, variables, disposable components and the key rollback in the file of
+// an environment with the ones in c. The file is not touched if it already has them, and is created if it does not
+// exist.
 func ReplaceChanges(dir, name string, c Changes) error {
 	keys := map[string]string{}
 	own := Changes{}
@@ -21,12 +22,14 @@ func ReplaceChanges(dir, name string, c Changes) error {
 		return err
 	}
 
-	if maps.Equal(own.Exports, c.Exports) && maps.Equal(own.Bindings, c.Bindings) &&
-		slices.Equal(own.Disposable, c.Disposable) && maps.Equal(own.Variables, c.Variables) {
+	sameValues := maps.Equal(own.Exports, c.Exports) && maps.Equal(own.Variables, c.Variables)
+	sameSettings := slices.Equal(own.Disposable, c.Disposable) && own.Rollback == c.Rollback
+	if sameValues && sameSettings && maps.Equal(own.Bindings, c.Bindings) {
 		return nil
 	}
 
 	delete(keys, config.KeyDisposable)
+	delete(keys, config.KeyRollback)
 	maps.DeleteFunc(keys, func(key, _ string) bool {
 		return strings.HasPrefix(key, config.ExportPrefix) || strings.HasPrefix(key, config.BindPrefix) ||
 			strings.HasPrefix(key, config.EnvPrefix)

@@ -1,0 +1,18 @@
+package environment
+
+import "testing"
+
+func TestRollbackAloneIsAChange(t *testing.T) {
+	dir := t.TempDir()
+
+	for _, want := range []Rollback{RollbackOff, RollbackOn, RollbackUnset} {
+		if err := ReplaceChanges(dir, "prod", Changes{Rollback: want}); err != nil {
+			t.Fatal(err)
+		}
+
+		got, err := ReadChanges(dir, "prod")
+		if err != nil || got.Rollback != want {
+			t.Errorf("rollback is %q with the error %v, want %q", got.Rollback, err, want)
+		}
+	}
+}
