@@ -103,7 +103,8 @@ func RolloutWait(r status.RolloutStatus, now time.Time) i18n.Text {
 	return r.Detail()
 }
 
-// RolloutTag returns the part that an instance has in a rollout, such as "new w13" or "surge", or "" if it has none.
+// RolloutTag returns the part that an instance has in a rollout, such as "surge", or "new w13" for a new instance with
+// the weight 13. It returns "" if the instance has no part.
 func RolloutTag(s status.Status) i18n.Text {
 	var surge, weight i18n.Text
 	if s.Surge {

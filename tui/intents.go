@@ -88,7 +88,8 @@ type Disk struct {
 	Source bool
 }
 
-// replaceText replaces the text of a file as one undo step. The file is opened in the editor for this.
+// replaceText replaces the text of a file as one undo step. It first opens the file in the editor, with
+// the text old, to which the undo returns.
 func (fc *fileController) replaceText(file, old, text string) {
 	fc.editor.Update(pane.Show{File: file, Text: old})
 	fc.dispatchAll(fc.editor.Update(pane.Replace{File: file, Text: text}))

@@ -13,7 +13,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// checkImageKeys checks the keys of an image against each other, the installer and the graph.
+// checkImageKeys reports the keys of an image that will be ignored, or that conflict with each other, with the
+// installer or with the graph.
 func (r *recipeChecker) checkImageKeys(c *model.Component, dir string, f *recipeFile) (found []diag.Problem) {
 	keys := f.parsedProperties()
 	if c.Name != dir || (keys.Value(image.KeyImage) == "" && keys.Value(image.KeyBuild) == "") {
@@ -148,8 +149,8 @@ func checkReplicatedImages(s *checker) (found []diag.Problem) {
 	return found
 }
 
-// checkCopyWithoutImage reports a replicated machine whose image is chosen by its instance data, because replicas do
-// not get that data. See Template.WithImages.
+// checkCopyWithoutImage reports a replicated machine that holds an image while its type allows several. The image is
+// then chosen by the data of the instance, which replicas do not get. See Template.WithImages.
 func (s *checker) checkCopyWithoutImage(machine *model.Instance, at source.Place) []diag.Problem {
 	kind := s.graph.Component(machine.Component)
 	if kind == nil || !s.graph.IsMachine(kind) {

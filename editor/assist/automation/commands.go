@@ -91,7 +91,7 @@ func (Commands) Outline(snap langquery.Snapshot, file string) (out []langquery.S
 	return out
 }
 
-// oneLineText returns an instruction on one line, with its keywords in lower case.
+// oneLineText returns an instruction on one line, cut after maxOutlineLength bytes.
 func oneLineText(in *command.Instruction) string {
 	text := strings.Join(strings.Fields(in.Text), " ")
 	if len(text) > maxOutlineLength {
