@@ -26,6 +26,7 @@ type labelLine struct {
 	kind     TextKind
 }
 
+// width returns the number of terminal cells that the line needs, including its mark, dots, tag and tail.
 func (l labelLine) width() int {
 	w := cell.Width(l.text)
 	if l.hasMark {

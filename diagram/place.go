@@ -208,6 +208,8 @@ type wireDrawer struct {
 	channelStarts []int
 }
 
+// drawAll draws all wires of the level: the runs in its channels, the parts in its rows, the lanes, and the exits of
+// the nets that reach the border.
 func (w *wireDrawer) drawAll() {
 	for k := range w.level.channels {
 		for i := range w.level.channels[k].runs {

@@ -79,6 +79,8 @@ type ranker struct {
 	firstExporterLayer []int // the first possible layer for the exporters of each net
 }
 
+// newRanker builds the graph of a level, with edges from the upper members of each net to the net, and from the net to
+// its lower members. A net that lacks either kind of member gets no edges. It computes no layers yet.
 func newRanker(l *level) *ranker {
 	n := len(l.children)
 	r := &ranker{

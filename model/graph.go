@@ -156,6 +156,8 @@ func (g *Graph) Unknown() []Unknown {
 	return out
 }
 
+// describeUnknown converts the indexes of an unresolved reference to an Unknown, which has the reference itself, and
+// the name and origin of the type that contains it.
 func (g *Graph) describeUnknown(m unknownRef) Unknown {
 	if m.ownerIsFacet {
 		f := g.sortedFacets[m.owner]

@@ -163,6 +163,8 @@ const (
 	unresolvable
 )
 
+// newResolver returns a resolver for the references in the exports of the instance at path. A stand-in uses its own
+// variable ip in place of address. An empty address is replaced by a placeholder.
 func newResolver(g *Graph, path string, i *Instance, exports []Variable, address string, find Finder) *resolver {
 	if at := Referred(i.Component, exports, "ip"); at >= 0 && IsStandIn(i) {
 		address = exports[at].Value.Text

@@ -69,6 +69,8 @@ func ReplaceSecretRefs(text string, value func(SecretRef) string) string {
 	return replaceSecretRefs(text, value, func(same string) string { return same })
 }
 
+// replaceSecretRefs returns text with each reference to a secret replaced by its value. A value inside a URL is
+// percent-encoded, and every value is then passed through escape.
 func replaceSecretRefs(text string, value func(SecretRef) string, escape func(string) string) string {
 	var b strings.Builder
 	for url := false; ; {

@@ -141,6 +141,8 @@ func (g *Graph) computeComponentExports(i int32, done []bool) {
 	}
 }
 
+// exportsOf computes the sorted exports of the component with the rank i from its facets, its super component and its
+// own declarations. The exports of the super component and of the facets must already be computed.
 func (g *Graph) exportsOf(i int32) []Variable {
 	c := g.sorted[i]
 	super := g.super[i]

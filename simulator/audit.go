@@ -208,6 +208,8 @@ func (w *World) recordAddition(a *action, path string) {
 	}
 }
 
+// recordRemoval records in the audit that the action a deletes the instance at path, with the instances below it and
+// the data of its volumes. It does not delete anything itself.
 func (w *World) recordRemoval(a *action, path string) {
 	a.deleted = append(a.deleted, path)
 	list := w.subtreeOf(path)

@@ -156,6 +156,9 @@ func (w *World) handleMachineEvent(c *client, e event) {
 	}
 }
 
+// handleCreated completes the simulated creation of a machine, traces it, and tells the manager the result. The
+// creation fails if fails is set or the host is down. Otherwise the machine gets an address and an ID, and begins to
+// boot and to be configured.
 func (w *World) handleCreated(c *client, fails bool) {
 	if fails || w.isHostDown(c) {
 		c.machine.power = powerGone
@@ -216,6 +219,8 @@ func (w *World) powerUp(c *client) {
 	w.simulateTargetOperation(c, profile.Boot, onBoot, c.machine.lifeGen<<1)
 }
 
+// handleConfigured tells the manager that the simulated configuration of a machine has succeeded or failed, and traces
+// a failure. It does nothing if the machine is gone.
 func (w *World) handleConfigured(c *client, fails bool) {
 	if c.machine.power == powerGone {
 		return
@@ -373,6 +378,8 @@ func (w *World) Usages() []Usage {
 	return all
 }
 
+// handleTerminated destroys a simulated machine and its queue, traces that, and tells the manager. If fails is set and
+// the machine still exists, the machine stays, and the manager gets an error.
 func (w *World) handleTerminated(c *client, fails bool) {
 	if fails && c.machine.power != powerGone {
 		text := failureMessage(w.targetRule(c, profile.Terminate), "the target could not terminate the machine")

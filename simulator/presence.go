@@ -47,6 +47,8 @@ func (w *World) Changes(list []property.Presence) []property.Presence {
 	return list
 }
 
+// presenceOf returns the actual state of an instance for the invariants of rollouts: whether it is gone, whether its
+// process may be running, and whether it serves requests. A finished job counts as started.
 func (w *World) presenceOf(i *instance) property.Presence {
 	p := property.Presence{
 		Path:       i.Path,

@@ -112,6 +112,8 @@ func (q *eventQueue) siftUp(i int) {
 	q.heap[i] = e
 }
 
+// siftDown moves the event at index i down the heap, in which a node has four children, until no child is due before
+// it.
 func (q *eventQueue) siftDown(i int) {
 	n := len(q.heap)
 	if i >= n {

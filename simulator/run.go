@@ -187,6 +187,8 @@ func (w *World) Apply(s scenario.Step) error {
 	return nil
 }
 
+// runAct executes one step of a scenario: it applies a change after taking a checkpoint, advances the virtual time, or
+// checks an expectation. A step that fails is recorded as a failure of the run.
 func (sr *scenarioRun) runAct(a scenario.Act) {
 	switch s := a.Step.(type) {
 	case scenario.Do, scenario.Break, scenario.Load, scenario.Push:
@@ -255,6 +257,9 @@ func (sr *scenarioRun) checkExpectation(s scenario.Step) i18n.Text {
 	return ""
 }
 
+// checkAutomationExpectation returns why an expectation about automation, invariants or data is not met, or "" if it is
+// met. Expectations with a duration advance the virtual time. It also turns off the check of the final states, except
+// after ExpectSteady in a run without faults.
 func (sr *scenarioRun) checkAutomationExpectation(s scenario.Step) i18n.Text {
 	sr.skipFinalCheck = true
 	switch s := s.(type) {
@@ -292,6 +297,8 @@ func (sr *scenarioRun) expectState(s scenario.Expect) i18n.Text {
 	return ""
 }
 
+// expectImports returns "" if the instance has exactly the expected number of imports with the prefix, and otherwise a
+// text that says what was found.
 func (sr *scenarioRun) expectImports(s scenario.ExpectImports) i18n.Text {
 	i := sr.lookupInstance(s.Path)
 	if i == nil {

@@ -26,6 +26,8 @@ type editController struct {
 	lastStepID int
 }
 
+// handleIntent executes an intent that applies a fix, propagates an undo, edits instances or lists, or creates, renames
+// or deletes a file. It returns false for any other intent.
 func (ed *editController) handleIntent(intent pane.Intent) bool {
 	switch i := intent.(type) {
 	case pane.ApplyFix:

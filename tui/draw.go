@@ -83,6 +83,8 @@ func (m *Model) prepareView() tea.View {
 // Grid returns the last frame.
 func (m *Model) Grid() *cell.Grid { return m.grid }
 
+// draw redraws the whole screen into m.grid, and resets the click areas and the cursor. It draws the panes, the welcome
+// screen or the screen for a tiny terminal, and then the overlays.
 func (m *Model) draw() {
 	if m.grid == nil || m.grid.Bounds() != (cell.Rect{W: m.layout.width, H: m.layout.height}) {
 		m.grid = cell.New(m.layout.width, m.layout.height)
@@ -117,6 +119,8 @@ func (m *Model) drawTiny() {
 	}
 }
 
+// drawPanes draws the main screen: the title bar, the panes with the borders between them, the rollout bar, the tour
+// and the status bar.
 func (m *Model) drawPanes() {
 	m.drawTitle()
 
@@ -605,6 +609,8 @@ func (m *Model) drawOverlays() {
 // also counts as started.
 type instanceCounts struct{ started, waiting, failed, outdated, unknown int }
 
+// countInstances returns how many instances of a view are unknown, failed, started and waiting. Outdated instances also
+// count as started, and instances in other states are not counted.
 func countInstances(v *live.View) (n instanceCounts) {
 	for _, s := range v.Statuses {
 		switch {

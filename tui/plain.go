@@ -132,7 +132,8 @@ func (p *Plain) Update(msg tea.Msg) tea.Cmd {
 	return tea.Batch(cmd, p.takeCmds()) // answering a question may have queued more commands
 }
 
-// HandleLine handles an input line.
+// HandleLine uses a line that the user typed as the answer to the open question, as the sample or folder to open on the
+// welcome screen, or else as a command. It returns the command of the resulting update.
 func (p *Plain) HandleLine(line string) tea.Cmd {
 	// The arguments only answer a question that opens immediately, not a later one.
 	defer func() { p.pendingAnswer = "" }()

@@ -96,6 +96,8 @@ func (rc *runController) handleLabSaves() {
 	}
 }
 
+// toggleLiveReload turns live reload on or off, saves that preference, and shows it in the status bar. Turning it on
+// also applies the files that are already saved.
 func (rc *runController) toggleLiveReload() {
 	defer rc.handleLabSaves()
 

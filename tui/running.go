@@ -95,6 +95,8 @@ type runController struct {
 	lastOpen *string
 }
 
+// handleIntent executes an intent about a run, such as an operation, a fault or a shell, or an intent of the promote
+// pane about plans and environments. It returns false for any other intent.
 func (rc *runController) handleIntent(intent pane.Intent) bool {
 	switch i := intent.(type) {
 	case pane.Operate:

@@ -262,6 +262,8 @@ func (s *searchDialog) Draw(g *cell.Grid, f pane.Frame) {
 	inner.Put(1, h-1, cell.Cut(t.Translate(keys), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }
 
+// drawFields draws the fields for the search text and its replacement, the number of hits and the case setting. It sets
+// the cursor of the frame to the focused field.
 func (s *searchDialog) drawFields(g *cell.Grid, f pane.Frame) {
 	w, _ := g.Size()
 	t := f.Theme
@@ -300,6 +302,8 @@ func (s *searchDialog) hitCountText() i18n.Text {
 	return i18n.Textf("%s  %s", i18n.Plural(n, "%d hit", "%d hits"), i18n.Plural(s.found.Files, "%d file", "%d files"))
 }
 
+// drawHits draws the visible hits with their file and line, and the scroll bar. A hit that is excluded or locked is
+// muted, and has its place in parentheses.
 func (s *searchDialog) drawHits(g *cell.Grid, t *theme.Theme) {
 	w, h := g.Size()
 	from, to := s.list.Fit(h)

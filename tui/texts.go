@@ -26,6 +26,8 @@ type fileController struct {
 	watched bool // the folder is watched
 }
 
+// handleIntent executes an intent that opens, edits, rebases, reverts, saves or writes a file, or that copies text to
+// the clipboard. It returns false for any other intent.
 func (fc *fileController) handleIntent(intent pane.Intent) bool {
 	switch i := intent.(type) {
 	case pane.Open:

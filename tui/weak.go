@@ -53,6 +53,8 @@ func (wp *weakPointController) reset() {
 	*wp = weakPointController{shared: wp.shared, apps: wp.apps, runs: wp.runs}
 }
 
+// handleIntent executes an intent that shows the weak points, offers a fix, plays a loss, or switches the analysis to
+// the next environment. It returns false for any other intent.
 func (wp *weakPointController) handleIntent(intent pane.Intent) bool {
 	switch i := intent.(type) {
 	case pane.ShowWeakPoints:

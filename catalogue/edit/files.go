@@ -24,6 +24,8 @@ type overlayFS struct {
 	deleted map[string]bool
 }
 
+// newOverlayFS returns an overlay without changes on top of base. It walks base immediately to list its files, and
+// leaves out hidden files and folders.
 func newOverlayFS(base fs.FS) *overlayFS {
 	f := &overlayFS{base: base, written: fstest.MapFS{}, deleted: map[string]bool{}}
 

@@ -60,6 +60,8 @@ type baseline struct {
 	listed []string
 }
 
+// readBaseline reads the baseline file in the folder of a model, and parses the names of its services and its balancer.
+// It fails if the file is missing or invalid, has a newer format, or names a file outside of the model.
 func readBaseline(model string) (b baseline, err error) {
 	file := filepath.Join(model, baselineFile)
 	data, err := os.ReadFile(file)

@@ -249,6 +249,8 @@ func (p *Plan) updateFile(name, text string) error {
 	return nil
 }
 
+// createModel creates the folder of the model on disk, with the planned files, the baseline, translated comments and
+// the packages that the program needs. It replaces an empty folder, and leaves no partial model behind if it fails.
 func (p *Plan) createModel(ctx context.Context) error {
 	files := fileTexts(p.App)
 	files[baselineFile] = p.baseline.encode()

@@ -169,6 +169,8 @@ func makeFolders(dir string) error {
 	return os.Chmod(dir, 0o755)
 }
 
+// copyFiles writes all files and folders of from into dir, and overwrites existing files. A new file that begins with
+// "#!" is made executable.
 func copyFiles(dir string, from fs.FS) error {
 	return fs.WalkDir(from, ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil {

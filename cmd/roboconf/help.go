@@ -47,6 +47,8 @@ var completionSetupCommands = map[string]string{
 	"powershell": "roboconf completion powershell | Out-String | Invoke-Expression",
 }
 
+// helpCommand returns the command "help", which prints the help of a command, or fails with advice if the command is
+// unknown. Its subcommand "tutorial" prints the tutorial in the user's language.
 func helpCommand(s cli.Streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "help [COMMAND]",

@@ -75,6 +75,8 @@ func (r Room) Rows(now time.Time, o Order) (rows []Row) {
 	return rows
 }
 
+// studentRow returns the row of a student in the trainer's table at the time now. The row has the results, the current
+// exercise, and whether the student is away, finished, idle, stuck or working.
 func (r Room) studentRow(now time.Time, s Student) Row {
 	silence := now.Sub(s.Seen)
 	row := Row{ID: s.ID, Name: sanitizeText(s.Label), For: time.Duration(s.Seconds)*time.Second + max(silence, 0)}

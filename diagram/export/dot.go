@@ -63,6 +63,8 @@ func (d *dotWriter) writeNodes(parent string, depth int) {
 	}
 }
 
+// writeEdge writes the DOT statement of an edge, which is dashed if the edge is optional. An edge to or from a
+// container stops at the border of that cluster, unless its other end is inside the container.
 func (d *dotWriter) writeEdge(e diagram.Edge) {
 	var attrs []string
 	if e.Label != "" {

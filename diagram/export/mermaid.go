@@ -62,6 +62,8 @@ func (m *mermaidWriter) writeNodes(parent string, depth int) {
 	}
 }
 
+// writeEdge writes the Mermaid line of an edge, which is dotted if the edge is optional. For an edge between a box and
+// its container, it writes a comment instead.
 func (m *mermaidWriter) writeEdge(e diagram.Edge) {
 	if e.From != e.To && (isWithin(m.g, e.From, e.To) || isWithin(m.g, e.To, e.From)) {
 		// Mermaid rejects diagrams with an edge between a box and its container.

@@ -97,6 +97,8 @@ type canvas struct {
 	dx, dy      int // offset of the picture in the image
 }
 
+// newCanvas loads the fonts, and returns a canvas that is filled with the background colour. w and h are in SVG pixels,
+// so the image is scale times larger.
 func newCanvas(w, h int) (*canvas, error) {
 	letters, err := loadFonts()
 	if err != nil {
@@ -136,6 +138,8 @@ func (r *canvas) drawText(x, y int, s string, c *image.Uniform, bold bool) {
 	d.DrawString(s)
 }
 
+// drawBox paints a box with its texts, and the mark of an edge from the box to itself. A bare box gets no border and no
+// fill.
 func (r *canvas) drawBox(b *diagram.Box) {
 	x1 := centerX(b.X) * scale
 	y1 := centerY(b.Y) * scale
@@ -163,6 +167,7 @@ func (r *canvas) drawBox(b *diagram.Box) {
 	}
 }
 
+// drawWire paints the solid or dashed lines of a wire, its joints, and an arrowhead at each exporting end.
 func (r *canvas) drawWire(w *diagram.Wire) {
 	for _, l := range w.Lines {
 		x1 := min(centerX(l.X1), centerX(l.X2)) * scale

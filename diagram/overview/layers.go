@@ -70,6 +70,8 @@ func newItem(d *dag, node int, s style, width int) *item {
 
 func (it *item) middle() int { return it.x + (it.w-1)/2 }
 
+// newLayeredLayout makes an item for each node of d, bundles the edges, and assigns the items to rows for the available
+// width. The width of the result is the width of its widest row.
 func newLayeredLayout(d *dag, s style, width int) *layeredLayout {
 	l := &layeredLayout{style: s, d: d, items: make([]*item, len(d.nodes))}
 	for _, n := range d.order {

@@ -62,6 +62,8 @@ func insideCountText(n int) i18n.Text { return i18n.Textf("%d inside", n) }
 // names. A component that can be deployed on several others is drawn in one of them, and lists the others.
 func Types(types *model.Graph) diagram.Graph { return typesOf(types, i18n.Text.String) }
 
+// typesOf returns the diagram of the components of a graph. Each component is a node inside its container, and each
+// dependency between components is an edge.
 func typesOf(types *model.Graph, translate translator) diagram.Graph {
 	var g diagram.Graph
 

@@ -80,6 +80,8 @@ func (k Key) Fold(translate translator) *Folded {
 	return f
 }
 
+// addService adds one node for all replicas of a service. Badges mark a job, an external service, a cluster and missing
+// imports.
 func (f *Folded) addService(g *model.Graph, s services.Service, translate translator) {
 	n := diagram.Node{ID: s.Name, Name: s.Name, Kind: s.Component}
 	count := len(s.Copies)

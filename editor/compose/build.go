@@ -35,6 +35,8 @@ func (c *conversion) convertImage(s *service) {
 const needsProcess1Note = "it starts with s6-overlay, which ends unless it is process 1, and that is the agent here; " +
 	"set entrypoint to the program itself"
 
+// convertBuild sets the recipe keys of a service from its Compose section "build". It adds an inline Dockerfile to the
+// generated files, and adds a note if the Dockerfile is missing or starts s6.
 func (c *conversion) convertBuild(s *service) {
 	b := s.Build
 	context, dir := c.recipePath(cmp.Or(b.Context, "."))

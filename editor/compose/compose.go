@@ -222,6 +222,8 @@ func newConversion(r *reader, project *types.Project, name string) *conversion {
 	return &conversion{reader: r, project: project, app: app, agentTemplates: map[string]bool{}}
 }
 
+// run converts all services of the Compose project, and returns the application with its generated files and its notes,
+// both sorted. It returns an error if a key of a service is refused.
 func (c *conversion) run() (*Application, error) {
 	c.nameServices()
 	c.countReplicas()

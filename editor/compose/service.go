@@ -147,6 +147,9 @@ func formatCommand(words types.ShellCommand) string {
 	return jsonArray(words)
 }
 
+// convertEnvironment sets the recipe keys of a service from its Compose keys "environment" and "env_file". It adds a
+// note for each required file that is missing on disk. A file named .env applies only to the lab, unless the source or
+// the program keeps it everywhere.
 func (c *conversion) convertEnvironment(s *service) {
 	var files []string
 	for _, f := range s.EnvFiles {
@@ -252,6 +255,8 @@ func formatShortPort(p types.ServicePortConfig) string {
 	return item
 }
 
+// convertHealth sets the recipe keys of a service from its Compose section "healthcheck", if it has one. It refuses
+// start_interval without start_period.
 func (c *conversion) convertHealth(s *service) {
 	h := s.HealthCheck
 	switch {

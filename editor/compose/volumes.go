@@ -45,6 +45,8 @@ func (c *conversion) convertVolumes(s *service) {
 	}
 }
 
+// convertVolume adds one item of the Compose key "volumes" to a service, as a tmpfs, a mount of the host, or an
+// anonymous or named volume. Any other type is left out with a note. It refuses a volume name of one character.
 func (c *conversion) convertVolume(s *service, v types.ServiceVolumeConfig) {
 	at := c.lines.findItem(s.Name, "volumes", v.Target)
 	targetAndOptions, isShort := v.Extensions[shortSyntax].(string)
@@ -100,6 +102,8 @@ func (c *conversion) addHostMount(s *service, at Position, source, targetAndOpti
 	}
 }
 
+// volumeOptions returns the options of a volume as the suffix of Compose's short syntax, such as ":ro,nocopy". It
+// returns "" if there are none.
 func volumeOptions(v types.ServiceVolumeConfig) string {
 	var options []string
 	if v.ReadOnly {

@@ -86,6 +86,7 @@ func handleDocumentSymbols(q *query, _ protocol.DocumentParams) (any, error) {
 	return q.flatSymbols(symbols, "", []protocol.SymbolInformation{}), nil
 }
 
+// documentSymbols converts a tree of outline symbols to the symbols of the protocol. It never returns nil.
 func (q *query) documentSymbols(list []langquery.Symbol) []protocol.DocumentSymbol {
 	out := []protocol.DocumentSymbol{}
 	for _, s := range list {
@@ -203,6 +204,8 @@ func handlePrepareCallHierarchy(q *query, p protocol.TextDocumentPositionParams)
 	return list, nil
 }
 
+// hierarchyItem converts a component or facet to an item of the protocol's call hierarchy. The data of the item is the
+// name of the type.
 func (q *query) hierarchyItem(n assist.Node) protocol.CallHierarchyItem {
 	kind := langquery.KindComponent
 	if n.Facet {

@@ -59,6 +59,8 @@ type server struct {
 	tempErr  error
 }
 
+// newServer returns a server without documents that sends its messages to out. It assumes a client without
+// capabilities, and starts no goroutine.
 func newServer(ctx context.Context, out *rpc.Outbox, o Options) *server {
 	return &server{
 		Options:        o,
@@ -121,7 +123,9 @@ func (s *server) reportPanic(what string, p any, stack []byte) {
 	})
 }
 
-// handleMessage processes one message.
+// handleMessage passes a response, request or notification of the client to its handler. It answers a failed request or
+// an invalid message with an error, but only logs an invalid response. For input that was skipped, it sends the client
+// a warning.
 func (s *server) handleMessage(a incomingMessage) {
 	switch {
 	case a.skipped != "":

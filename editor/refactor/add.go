@@ -26,6 +26,9 @@ func Add(r *load.Result, parent, component, name string) ([]source.Edit, error) 
 	return edits, nil
 }
 
+// addInstance returns the edits that declare a new instance below the instance at the path parent, or as a root
+// instance if parent is empty. It fails if the component or the parent's block is not found, or if the name cannot be
+// used.
 func addInstance(r *load.Result, parent, component, name string) ([]source.Edit, error) {
 	if err := checkComponentExists(r.App.Graph, component); err != nil {
 		return nil, err

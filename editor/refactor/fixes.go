@@ -30,7 +30,9 @@ type fixCache struct {
 
 func newFixCache() *fixCache { return &fixCache{} }
 
-// findFixes implements Fixes.
+// findFixes returns the fixes for a finding: its own fixes, the fixes that need the whole model, and suggested names.
+// It leaves out fixes that cause a new severe finding. It fills the cache, in which it also reserves the ports that it
+// proposes.
 func (cache *fixCache) findFixes(snap langquery.Snapshot, p diag.Problem) []diag.Fix {
 	s := &fixSearch{
 		Snapshot: snap,

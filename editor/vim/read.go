@@ -122,6 +122,8 @@ func (c command) parseOperator(op byte, keys string) (command, parseStatus) {
 	return c.parseMotion(keys)
 }
 
+// parseMotion returns c with the motion that keys begin with, and whether that motion is complete, needs more keys, or
+// is unknown. keys must not be empty.
 func (c command) parseMotion(keys string) (command, parseStatus) {
 	key := keys[:1]
 	rest := keys[1:]

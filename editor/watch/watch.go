@@ -44,6 +44,8 @@ func Dir(ctx context.Context, dir string, changed func(Rescan)) error {
 	return watchDir(ctx, dir, nil, changed)
 }
 
+// watchDir watches a folder until ctx is canceled, and calls changed at the start and after each burst of changes, as
+// Dir does. If find is not nil, it supplies the Scope of the folder.
 func watchDir(ctx context.Context, dir string, find scopeFinder, changed func(Rescan)) error {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
@@ -67,6 +69,8 @@ func watchDir(ctx context.Context, dir string, find scopeFinder, changed func(Re
 // when the watch has stopped.
 func Start(ctx context.Context, dir string) <-chan Rescan { return start(ctx, dir, nil) }
 
+// start watches a folder in a new goroutine, and returns a channel that holds the latest unread Rescan. The channel is
+// closed when ctx is canceled. If the watch cannot start, the last value has the error in Polling.
 func start(ctx context.Context, dir string, find scopeFinder) <-chan Rescan {
 	scans := make(chan Rescan, 1)
 	go func() {
@@ -118,6 +122,8 @@ type watcher struct {
 	touched map[string]bool // the known files that have changed since then
 }
 
+// run rescans the folder immediately, and then whenever system events or the polling interval make a rescan due. When
+// ctx is canceled, it closes the system watcher and returns nil.
 func (w *watcher) run(ctx context.Context) error {
 	defer func() {
 		if w.sys != nil {

@@ -85,6 +85,8 @@ func Open(dir string) (*Workspace, error) { return open(dir, loadAndCheck) }
 
 func open(dir string, a analyser) (*Workspace, error) { return openIn(dir, a, nil) }
 
+// openIn reads the folder of an application from disk, and returns its workspace with a first snapshot. The workspace
+// uses the analyser a, and refers to the group g. It fails if dir is not a folder that can be read.
 func openIn(dir string, a analyser, g *Group) (*Workspace, error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {

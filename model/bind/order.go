@@ -42,6 +42,8 @@ type startQueue struct {
 	children        map[string][]int
 }
 
+// newStartQueue returns a queue in which each instance waits for its parent and its mandatory imports. Instances that
+// wait for nothing are ready immediately. An instance of an unknown component never becomes ready.
 func newStartQueue(g *model.Graph, all []instanceInfo) *startQueue {
 	q := &startQueue{
 		graph:           g,

@@ -55,6 +55,8 @@ func checkJobs(s *checker) (found []diag.Problem) {
 	return found
 }
 
+// jobFaultToProblem converts a fault in a job file to a finding. If the job has no name, the finding has a fix that
+// adds one.
 func (s *checker) jobFaultToProblem(j jobFile, f job.Fault) diag.Problem {
 	p := diag.Problem{Code: f.Code, Place: source.Place{File: j.file, Span: f.At}, On: j.Name}
 	switch f.Code {

@@ -54,6 +54,8 @@ type ruleInputs struct {
 	graphFile                                           string
 }
 
+// currentInputs returns a comparable summary of the options, settings and descriptor exports that the rules for single
+// declarations depend on.
 func (s *checker) currentInputs() ruleInputs {
 	var exports strings.Builder
 	for _, e := range s.app.Descriptor.Exports {

@@ -44,6 +44,8 @@ func (s *checker) readProbes() []probeFile {
 	return s.probes
 }
 
+// parseProbes parses each probe file with the values of its parameters file, if it has one. Each result also holds the
+// findings about that parameters file. It never returns nil.
 func (s *checker) parseProbes() []probeFile {
 	out := []probeFile{}
 	for _, f := range s.probeFiles(measuresExt) {

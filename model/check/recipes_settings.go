@@ -8,7 +8,9 @@ import (
 	"github.com/roboconf/workbench/model/load"
 )
 
-// checkRecipeSettings checks recipe.properties.
+// checkRecipeSettings reads the recipe.properties in dir, and returns the findings about its bytes, its policy, its
+// service and image keys, and its variables. If a super component has the same recipe, only the variables are checked.
+// It returns nil if the file is missing or cannot be read.
 func (r *recipeChecker) checkRecipeSettings(c *model.Component, dir string) (found []diag.Problem) {
 	if !slices.Contains(r.files[dir], load.RecipeFile) {
 		return nil

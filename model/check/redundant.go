@@ -128,6 +128,9 @@ type childList struct {
 	children []model.Ref
 }
 
+// checkChildrenAllowedTwice returns a finding for each entry in the children of the type owner that is redundant. An
+// entry is redundant if a list in above, which the type inherits, has the same name, or if any of the lists has a
+// broader type.
 func (s *checker) checkChildrenAllowedTwice(
 	owner string, o *model.Origin, list []model.Ref, above []childList,
 ) (found []diag.Problem) {

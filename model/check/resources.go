@@ -35,6 +35,8 @@ type recipeChecker struct {
 	overlayFiles map[string]*recipeFile
 }
 
+// getRecipeChecker returns the recipe checker of s, which it creates and caches on the first call. If the options have
+// a Memo, the recipe checker keeps its files there for later checks.
 func getRecipeChecker(s *checker) *recipeChecker {
 	if s.cache.recipes != nil {
 		return s.cache.recipes

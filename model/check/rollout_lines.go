@@ -30,6 +30,8 @@ type rolloutChecker struct {
 	found []diag.Problem
 }
 
+// checkRollout returns the findings about the valid statements of one rollout file: unknown types, conflicts between
+// lines, and invariants, strategies, amounts and watched events that do not fit the model.
 func checkRollout(s *checker, all []rollout.Statement) []diag.Problem {
 	c := &rolloutChecker{checker: s, members: map[string][]*model.Component{}, census: rollout.CensusOf(s.app)}
 	lines := slices.DeleteFunc(slices.Clone(all), func(l rollout.Statement) bool {

@@ -78,6 +78,8 @@ func Loading(fsys fs.FS, o load.Options) load.Options {
 	return o
 }
 
+// parseSettings parses the text of the settings file. It returns the valid settings, and findings for syntax errors,
+// invalid entries and repeated keys.
 func parseSettings(text string) (Settings, []diag.Problem) {
 	r := settingsReader{
 		Settings: Settings{levels: make(map[diag.Code]diag.Setting), off: make(map[diag.Code]bool)},
@@ -133,6 +135,8 @@ func (r *settingsReader) reportInvalid(at source.Span, word string, expected []s
 	r.found = append(r.found, p)
 }
 
+// readEntry stores one entry in the settings, or adds a finding if its value is invalid. Any key besides the profile,
+// the instance limit and the installers is read as the level of a finding.
 func (r *settingsReader) readEntry(e load.Entry) {
 	switch e.Key {
 	case keyProfile:

@@ -66,6 +66,8 @@ func (r *runner) requireInstance(path Part, details bool) bool {
 // isPathTaken reports whether a path certainly belongs to an instance.
 func (r *runner) isPathTaken(path string) bool { return !r.instancesUncertain && r.model.has(path) }
 
+// checkAssociate reports an instruction "associate" whose target is missing or unknown, or whose instance does not
+// exist or is not a machine.
 func (r *runner) checkAssociate(in *Instruction) {
 	switch {
 	case in.Target.Text == "":
@@ -199,6 +201,8 @@ func isEmailAddress(s string) bool {
 	return true
 }
 
+// checkCreate reports an instruction "create" whose component is missing or unknown, whose parent is missing or not
+// acceptable, or whose name is invalid or taken. It does not create the instance.
 func (r *runner) checkCreate(in *Instruction) {
 	component := detail(diag.KindComponent, in.Component.Text)
 	c := r.Graph.Component(in.Component.Text)

@@ -53,6 +53,8 @@ const (
 	safeEverywhere
 )
 
+// writeLine appends the formatted line to the output, or copies it unchanged if it cannot be split into atoms.
+// Consecutive blank lines become one, and blank lines at the start and the end of the file are dropped.
 func (p *printer) writeLine(l *logicalLine) {
 	if l.s == "" && l.comment.Len() == 0 {
 		p.needsBlankLine = len(p.out) > 0

@@ -108,6 +108,8 @@ func Run(f *File, c Context) *Result {
 	return r.Result
 }
 
+// newRunner returns a runner for a command file, in which the given and the deferred variables of c are defined. If c
+// has no time or UUID, it uses fixed values, so that the result is reproducible.
 func newRunner(f *File, c Context) *runner {
 	if c.Now.IsZero() {
 		c.Now = time.Date(2000, time.January, 1, 0, 0, 0, 0, time.UTC)

@@ -67,6 +67,8 @@ func (f *File) LineAt(offset int) (Line, bool) {
 	return f.lines[i].tree(), true
 }
 
+// tree parses the logical line, and returns it as a Line with the spans of its text, comment and variables. The Line
+// has an instruction only if the instruction is known.
 func (l logicalLine) tree() Line {
 	out := Line{Whole: l.whole, Text: l.span(), Comment: l.comment}
 

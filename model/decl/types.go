@@ -26,6 +26,8 @@ func (r *reader) readComponent(n syntax.Node, name source.Span) *model.Component
 	return c
 }
 
+// readComponentProperty stores the value of one property in c. It reports a missing or invalid value, legacy syntax,
+// and a property that components do not have.
 func (r *reader) readComponentProperty(c *model.Component, p property) {
 	switch p.name {
 	case "installer", "children", "exports", "imports", "facets", "extends":
@@ -74,6 +76,8 @@ func (r *reader) readFacet(n syntax.Node) *model.Facet {
 	return f
 }
 
+// readFacetProperty stores the value of one property in f. It reports a missing or invalid value, and a property that
+// facets do not have. An installer is legacy syntax, which strict mode rejects.
 func (r *reader) readFacetProperty(f *model.Facet, p property) {
 	switch p.name {
 	case "children", "exports", "extends":

@@ -115,6 +115,8 @@ func directoryDetails(name string) []diag.Detail {
 	return []diag.Detail{{Kind: diag.KindDirectory, Text: name}}
 }
 
+// readDescriptor reads and parses the named descriptor file, and stores it in the result. It adds findings if the file
+// cannot be read or parsed, or has invalid external exports.
 func (l *loader) readDescriptor(name string) {
 	text, form, err := l.folder.readWithForm(name)
 	var p *Properties

@@ -151,6 +151,8 @@ type loader struct {
 	missingPackage bool
 }
 
+// newLoader returns a loader with an empty result, and reads nothing yet. It keeps the previous result prev for reuse
+// only if prev was loaded with the same options.
 func newLoader(f folder, o Options, prev *Result) *loader {
 	if prev != nil && prev.options != o {
 		prev = nil

@@ -98,6 +98,9 @@ func readRecipeSettings(name string, f *properties.File) *properties.Values {
 	return recipeSchema.Read(name, f)
 }
 
+// newRecipeSchema returns the keys that recipe.properties may have, with their types. ofImage selects the schema for a
+// component that runs an image. ofSource selects the schema for a component that runs a source, which also allows
+// image.KeyEnvFiles.
 func newRecipeSchema(ofImage, ofSource bool) properties.Schema {
 	duration := func(examples ...string) properties.Type {
 		return properties.Duration(scalar.Seconds, time.Nanosecond, model.MaxDuration, examples...)

@@ -53,6 +53,8 @@ func parseReady(value string) model.Ready {
 	return r
 }
 
+// readyType validates the value of a readiness check, which is "tcp [PORT]", "http PATH", "exec COMMAND" or "none". It
+// returns the value unchanged, or the reason why it is invalid.
 func readyType(value string) (string, *properties.Invalid) {
 	var reason diag.Phrase
 	switch r := parseReady(value); {

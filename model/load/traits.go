@@ -37,6 +37,8 @@ func (l *loader) readTraits() {
 	}
 }
 
+// traitsOf returns the traits of a component whose recipe is in folder. For a machine, they come from its target. For
+// any other component, they come from the keys of its image and the names of its templates and scripts.
 func (l *loader) traitsOf(c *model.Component, folder string) (t model.Traits) {
 	g := l.App.Graph
 	files := l.Resources[folder]

@@ -29,7 +29,8 @@ type Entry struct {
 	// Name is "" for a line of a Procfile that is not "NAME: COMMAND".
 	Name, Command string
 	Line          int
-	Span          source.Span // of the name
+	// Span is the position of the name in the file.
+	Span source.Span
 }
 
 var (

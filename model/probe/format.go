@@ -43,6 +43,8 @@ type printer struct {
 	handler string
 }
 
+// writeRow appends the formatted row i to the output, or copies it unchanged if its kind has no format. Consecutive
+// blank rows become one. A blank line is added before a section, and dropped after a header.
 func (p *printer) writeRow(i int) {
 	r := p.rows[i]
 	if r.Kind == Blank {

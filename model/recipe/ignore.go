@@ -71,6 +71,8 @@ func ReadIgnore(fsys fs.FS) (Ignore, error) {
 	return list, nil
 }
 
+// readIgnoreFile reads the patterns of the IgnoreFile in dir. It returns no patterns and no error if the file does not
+// exist, and a *PatternError for the first invalid pattern.
 func readIgnoreFile(fsys fs.FS, dir string) (Ignore, error) {
 	name := path.Join(dir, IgnoreFile)
 	text, _, err := textfile.Read(fsys, name)

@@ -74,6 +74,8 @@ func ReadInstructions(f *properties.File) (list []Instruction) {
 	return list
 }
 
+// parseInstruction parses an entry of the form "ACTION.POSITION.VERB = PARAMETER". If the entry is invalid, the result
+// has the first mistake in Flaw, and its span in At.
 func parseInstruction(e properties.Entry) Instruction {
 	i := Instruction{Entry: e, At: e.KeySpan}
 

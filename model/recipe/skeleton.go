@@ -44,8 +44,10 @@ func Skeleton(s Sketch) (files []source.File) {
 
 // The file names that installers expect.
 const (
-	ModulePrefix = "roboconf_"               // of the module that Puppet applies, in any letter case (PL-50)
-	Instructions = "instructions.properties" // of the installer "file" (PL-60)
+	// ModulePrefix begins the name of the module that Puppet applies, in any letter case (PL-50).
+	ModulePrefix = "roboconf_"
+	// Instructions is the file that the installer "file" reads (PL-60).
+	Instructions = "instructions.properties"
 	Scripts      = "scripts"
 	Templates    = "roboconf-templates"
 )

@@ -16,6 +16,8 @@ type role struct {
 	members   int
 }
 
+// rolesOf groups the members by service, component and consumers, and returns one role for each group, in the order of
+// their first members. It skips members of unknown components.
 func rolesOf(g *model.Graph, members []member) (roles []*role) {
 	type key struct {
 		service              int

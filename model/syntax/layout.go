@@ -138,6 +138,7 @@ func (p *printer) writeCommaUnlessFirst(i int) {
 	}
 }
 
+// writeExports writes the value of the property "exports" with normalized spacing, or unchanged if it has errors.
 func (p *printer) writeExports(value string) {
 	exports, faults := ScanExports(value)
 	if len(faults) > 0 {
@@ -170,6 +171,8 @@ func (p *printer) writeExportValue(v string) {
 	p.write(v)
 }
 
+// writeImports writes the value of the property "imports" with normalized spacing and keywords, or unchanged if it has
+// errors or no entries.
 func (p *printer) writeImports(value string) {
 	entries, faults, _ := ScanImports(value)
 	if len(faults) > 0 || len(entries) == 0 {

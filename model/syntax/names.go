@@ -12,6 +12,8 @@ const (
 
 var byteClasses = buildByteClasses()
 
+// buildByteClasses returns the table that classifies each byte as a letter, a digit, a joining character or white
+// space. The underscore counts as a letter, and all other bytes have the class 0.
 func buildByteClasses() (c [256]uint8) {
 	for b := 'a'; b <= 'z'; b++ {
 		c[b] = letterByte

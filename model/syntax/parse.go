@@ -27,7 +27,7 @@ type parser struct {
 	lookaheadEnd int
 	lineStart    int // start of the current line
 	shape        lineShape
-	nodes        []node // of the current chunk
+	nodes        []node // the nodes of the current chunk
 	openBlocks   []int  // open blocks, indexes into nodes
 	errs         []Error
 	// allocateSeparately means that each chunk gets its own memory, because it may live longer than its neighbours.

@@ -22,6 +22,8 @@ type printer struct {
 	owner      Node // the block that is written
 }
 
+// writeSection writes a top-level construct with its leading comments, or copies a verbatim section unchanged. A block
+// and the comments that touch it are set off by blank lines.
 func (p *printer) writeSection(s section) {
 	p.chunk = s.chunk
 
@@ -96,6 +98,8 @@ func (p *printer) writeVerbatim(n Node) {
 	p.write(strings.TrimRight(line, "\r\n"), p.eol)
 }
 
+// writeNode writes a node in the standard format, with its comment and its body. A node with a syntax error is copied
+// unchanged. A blank node only requests a blank line before the next output.
 func (p *printer) writeNode(n Node) {
 	switch n.Kind() {
 	case Blank:

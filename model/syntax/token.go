@@ -60,7 +60,7 @@ type tokenizer struct {
 	window source.Span // relative to the chunk
 	yield  func(Token) bool
 	done   bool
-	marks  []Token // of the current value
+	marks  []Token // marks holds the tokens inside the current value.
 }
 
 // emit yields a token, unless it is empty or outside of the window.
@@ -93,6 +93,8 @@ func (t *tokenizer) emitChunk(c *Chunk) {
 	}
 }
 
+// emitClosingLines yields the tokens of the lines that close a block, between the offsets at and end. The first
+// character of each line is punctuation, and any other text before its comment is marked as bad.
 func (t *tokenizer) emitClosingLines(at, end int) {
 	for at < end && at <= t.window.End && !t.done {
 		next := end
@@ -144,6 +146,8 @@ func (t *tokenizer) emitLineRest(at, end, punctuation int) {
 	t.emit(at, end, ClassBad)
 }
 
+// emitProperty yields the tokens of a property: its name, colon, value and semicolon. In an instance, a name that is
+// not a built-in property is classed as a variable.
 func (t *tokenizer) emitProperty(n Node) {
 	name := n.Name()
 	value := n.Value()

@@ -147,6 +147,8 @@ func (f Form) Encode(text string) (data []byte, as Form) {
 	return []byte(text), Form{}
 }
 
+// decodeUTF16 decodes data that begin with a UTF-16 byte order mark, and returns the text without the mark, and its
+// encoding. It returns false for any other data, and for a text with a NUL character or an unpaired surrogate.
 func decodeUTF16(data []byte) (string, Form, bool) {
 	var order binary.ByteOrder = binary.LittleEndian
 	form := Form{Encoding: UTF16LE}

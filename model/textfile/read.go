@@ -54,6 +54,8 @@ func ReadFile(path string) (string, Form, error) {
 	return read(path, info, func() (io.ReadCloser, error) { return os.Open(path) })
 }
 
+// read opens a file, and returns its decoded text and its form. It fails without calling open if Refusal rejects info.
+// name is used only in errors.
 func read(name string, info fs.FileInfo, open func() (io.ReadCloser, error)) (string, Form, error) {
 	if err := Refusal(info); err != nil {
 		return "", Form{}, &fs.PathError{Op: "read", Path: name, Err: err}

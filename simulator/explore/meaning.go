@@ -173,7 +173,7 @@ func (s *subject) causeOf(r ruleInfo) (c ruleCause, ok bool) {
 			return c, false
 		}
 
-		for _, t := range list { // of several checks for one event, any is enough
+		for _, t := range list { // if an event has several checks, any one is enough
 			if t == list[slices.IndexFunc(list, func(o trigger) bool { return o.quantity == t.quantity })] {
 				c.triggers = append(c.triggers, t)
 			}

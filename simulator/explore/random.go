@@ -46,6 +46,8 @@ func pick[T any](g *storyGenerator, list []T) (one T) {
 	return list[g.IntN(len(list))]
 }
 
+// randomLoad returns an episode that sets a random quantity to a value between zero and twice one of its thresholds, or
+// that makes its probe fail for a while. The episode is empty if there is no quantity to load.
 func (g *storyGenerator) randomLoad() episode {
 	q := pick(g, g.loadQuantities())
 	if q == nil {
@@ -74,6 +76,8 @@ func (g *storyGenerator) randomLoad() episode {
 // randomInstance returns the path of a random software instance, or "" if there is none.
 func (g *storyGenerator) randomInstance() string { return pick(g, g.paths[pick(g, g.software)]) }
 
+// randomOutage returns an episode with a random fault of a machine or of the broker that lasts a random time, or in one
+// case of five with the loss of a disk. The episode is empty if there is no instance.
 func (g *storyGenerator) randomOutage() episode {
 	path := g.randomInstance()
 	if path == "" {

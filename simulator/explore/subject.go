@@ -182,6 +182,8 @@ func (s *subject) addCreations(e *effects, in *command.Instruction) {
 	}
 }
 
+// readRules adds the rules of the application to s.rules, with the effects of their commands. It also raises
+// s.maxRuleDelay to the longest time that a rule waits, and s.cycle to the longest cycle of scheduled minimums.
 func (s *subject) readRules() {
 	for _, parsed := range simulator.Rules(s.app.Scripts) {
 		r := ruleInfo{Rule: parsed}

@@ -113,6 +113,8 @@ func (p *playback) checkRuns(s scenario.ExpectRuns) error {
 	return nil
 }
 
+// checkImports returns an error unless the instance exists and has exactly the expected number of imports with the
+// prefix.
 func (p *playback) checkImports(s scenario.ExpectImports) error {
 	st, there := p.findStatus(s.Path)
 	if !there {

@@ -78,6 +78,8 @@ func (s *System) isReachable(i *Instance) bool {
 // name.
 type exportsByPrefix map[string]map[string][]model.Variable
 
+// publishedExports returns the variables that importers should have, by prefix and by the path of the exporter. They
+// come from the reachable instances that are started, or that keep their exports while they run again as jobs.
 func (s *System) publishedExports() exportsByPrefix {
 	all := exportsByPrefix{}
 	for _, i := range s.Instances {

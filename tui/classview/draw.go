@@ -174,6 +174,8 @@ func (m *Model) cutName(name string, width int) string {
 	return strings.TrimSpace(cell.Cut(name, width-cell.Width(end), "")) + end
 }
 
+// drawRow draws the row of a student on line y: the name, a sign for each visible exercise, the current step, time,
+// hints and state, and the title of the exercise if it fits.
 func (m *Model) drawRow(g *cell.Grid, l layout, y int, r class.Row) {
 	roles := map[class.State]theme.Role{class.Stuck: theme.Warning, class.Away: theme.Muted, class.Finished: theme.Good}
 	m.putText(g, 1, y, roles[r.State], m.cutName(r.Name, l.nameWidth))

@@ -134,6 +134,8 @@ func (m *Model) selectedIndex() int {
 	return max(slices.IndexFunc(m.rows, func(r class.Row) bool { return r.ID == m.selectedID }), 0)
 }
 
+// handleKey moves the selection, scrolls, sorts, shows the invitation, or asks whether to remove a student. It returns
+// a command to quit or to perform a confirmed removal, and nil otherwise. Any other key cancels a pending removal.
 func (m *Model) handleKey(key string) tea.Cmd {
 	removing := m.pendingRemoval
 	m.pendingRemoval = nil

@@ -30,6 +30,8 @@ func (r *Review) Show(serving []i18n.Text) Dialog {
 	}
 }
 
+// title returns the title of the dialog, which is the question to confirm, or the reason why the plan cannot be
+// applied.
 func (r *Review) title() i18n.Text {
 	p := r.plan
 	switch {

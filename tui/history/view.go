@@ -111,6 +111,8 @@ func (r *Recording) currentAddresses() map[string]string {
 	return now
 }
 
+// statusOf reconstructs the past status of an instance from the trace entries that m points to. A deployed machine
+// without an entry of its own gets its address from addresses.
 func (r *Recording) statusOf(l *lifetime, m mark, addresses map[string]string) manager.Status {
 	s := manager.Status{Path: l.path, Component: l.component, Machine: l.isMachine, State: l.initialState}
 	if m.stateEntry >= 0 {

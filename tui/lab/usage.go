@@ -31,7 +31,9 @@ func (r *Run) Measure(on bool) {
 	}
 }
 
-// pollUsage fetches the resource usage and the measurements of a gate while the user looks at them.
+// pollUsage fetches the resource usage and the measurements of a gate from the manager at regular intervals, and stores
+// them in the run, until ctx is canceled. While the user does not look at them, it clears them and waits for
+// measureNow.
 func (r *Run) pollUsage(ctx context.Context) {
 	for next := (<-chan time.Time)(nil); ; {
 		select {

@@ -71,6 +71,8 @@ func (d *Dialog) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	return nil, false
 }
 
+// handleKey chooses an option, moves the selection, scrolls the text or cancels. It returns the intents of a chosen
+// option, and whether the dialog closes.
 func (d *Dialog) handleKey(key string) ([]pane.Intent, bool) {
 	switch key {
 	case "esc":

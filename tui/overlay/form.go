@@ -219,6 +219,9 @@ func (f *Form) startEditWith(msg tea.Msg) {
 	}
 }
 
+// updateEdit applies a message to the field that is being edited. Esc cancels the edit, Enter commits it, Tab completes
+// or commits it, and the keys that move up and down pick a choice. Any other input changes the text and filters the
+// choices.
 func (f *Form) updateEdit(msg tea.Msg) {
 	e := f.edit
 	key := ""

@@ -64,6 +64,8 @@ func (f *Form) Draw(g *cell.Grid, frame pane.Frame) {
 	in.Put(1, h-1, cell.Cut(t.Translate(keys), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }
 
+// drawRows draws the visible fields and the button of the form, and scrolls the selected row into view. If a field is
+// being edited, it also sets the cursor of the frame.
 func (f *Form) drawRows(g *cell.Grid, frame pane.Frame) {
 	t := frame.Theme
 	w, h := g.Size()
@@ -99,6 +101,8 @@ func (f *Form) drawRows(g *cell.Grid, frame pane.Frame) {
 	f.list.Bar(g, t)
 }
 
+// drawField draws the label of a field, and from the given column its value and detail, or its hint if it is empty. An
+// invalid field gets a problem mark.
 func (f *Form) drawField(g *cell.Grid, t *theme.Theme, field Field, column int) {
 	w, _ := g.Size()
 	g.Put(1, 0, t.Translate(field.Label), t.Style(theme.Text))

@@ -265,6 +265,8 @@ func (p *Palette) Draw(g *cell.Grid, f pane.Frame) {
 	p.list.Bar(rows, t)
 }
 
+// drawItem draws an item of the palette on line y: its title with the matched characters highlighted, its detail and
+// its key. A disabled item is muted, and shows the reason in place of the detail.
 func drawItem(g *cell.Grid, y int, it paletteMatch, t *theme.Theme) {
 	w, _ := g.Size()
 	w -= 2

@@ -47,6 +47,8 @@ func (p *Preview) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	return nil, false
 }
 
+// handleKey applies or selects an alternative, scrolls the changes or cancels. It returns the resulting intents, and
+// whether the preview closes.
 func (p *Preview) handleKey(key string) ([]pane.Intent, bool) {
 	switch key {
 	case "esc":

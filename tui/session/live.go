@@ -43,6 +43,8 @@ func (s *Session) ProposeAtOnce(want *model.Application) func(context.Context) (
 	return s.propose(plan.Want{App: want, AtOnce: true})
 }
 
+// propose computes the plan for want immediately, without applying it. It returns a function that only returns this
+// plan, and never fails.
 func (s *Session) propose(want plan.Want) func(context.Context) (live.Plan, error) {
 	d := s.makePlan(want)
 	p := live.Plan{

@@ -31,6 +31,8 @@ func Choose(env func(string) string, dark bool) *Theme {
 	return t.WithCurly(supportsCurlyUnderlines(env))
 }
 
+// requiresASCII reports whether the environment variables call for ASCII glyphs. This holds for a dumb, Linux or VT
+// terminal, for East Asian character widths, and for the locales C, POSIX and ISO 8859.
 func requiresASCII(env func(string) string) bool {
 	if term := env("TERM"); term == "dumb" || term == "linux" || strings.HasPrefix(term, "vt") {
 		return true

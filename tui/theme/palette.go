@@ -178,6 +178,7 @@ func Contrast(dark bool) *Theme {
 	})
 }
 
+// themeFromPalette returns a theme with Unicode glyphs that styles its roles with the RGB colours of a palette.
 func themeFromPalette(name string, p palette) *Theme {
 	t := &Theme{name: name, glyphs: Unicode()}
 	fg := func(c uint32, attrs uint8) cell.Style { return cell.Style{Fg: rgb(c), Attrs: attrs} }

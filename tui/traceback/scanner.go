@@ -86,6 +86,8 @@ func (s *Scanner) Scan(text string, at time.Time) Role {
 	return role
 }
 
+// roleOf returns whether a log line begins an error, continues the current error, or belongs to none. It also updates
+// whether the scanner is in a Python traceback or expects a stack, so lines must be passed once and in order.
 func (s *Scanner) roleOf(text string) Role {
 	starts := func(prefix string) bool { return strings.HasPrefix(text, prefix) }
 

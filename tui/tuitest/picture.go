@@ -136,6 +136,8 @@ func looksAlike(a, b color.RGBA) bool {
 	return r*r+g*g+bl*bl < 200
 }
 
+// paintCell paints the cell at column x and line y of g into img, with its background, character, underline and
+// strikethrough, in the colours of the palette on.
 func paintCell(img *image.RGBA, g *cell.Grid, on Palette, faces [4]font.Face, x, y int) {
 	text, style := g.At(x, y)
 	if text == "" {

@@ -78,6 +78,8 @@ const (
 	midX, midY = CellW / 2, CellH / 2
 )
 
+// paintBox paints a box drawing character into the area of a cell, as a line from the centre to each side for which a
+// has a thickness.
 func paintBox(img *image.RGBA, area image.Rectangle, a arms, c color.RGBA) {
 	thick := max(a[0], a[1], a[2], a[3])
 	for side, weight := range a {

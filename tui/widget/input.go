@@ -46,6 +46,8 @@ func (i *Input) Update(msg tea.Msg) bool {
 	return false
 }
 
+// handleKey moves the cursor, deletes or inserts text, and reports whether the key is an editing key. Backspace and
+// Delete clear a proposed text entirely.
 func (i *Input) handleKey(msg tea.KeyPressMsg) bool {
 	if key := msg.String(); i.isProposed && (key == "backspace" || key == "delete") {
 		i.Set("")

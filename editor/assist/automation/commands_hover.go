@@ -158,6 +158,9 @@ func (h *scriptHover) resolveVariables(text string) string {
 	return text
 }
 
+// describeInstance adds to the hover what the instance at the path in text is before the current instruction: its
+// component, its machine and the number of instances below it. If the instance does not exist, or a variable in the
+// path has no value yet, the hover says that instead.
 func (h *scriptHover) describeInstance(text string) {
 	path := h.resolveVariables(text)
 	s := h.stateBefore()

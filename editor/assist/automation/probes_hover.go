@@ -88,6 +88,8 @@ func (p *probeDocument) parameterText(s source.Span) string {
 	return locale.In(p.Language, msgNoParameter, render.Code(name), render.Code(p.parametersFile))
 }
 
+// headerHover returns the hover for the byte offset at in the header of a probe. It explains the name, handler or
+// attribute at that offset, or else the whole section.
 func (p *probeDocument) headerHover(r probe.Row, at int) (langquery.Hover, bool) {
 	var s render.Sheet
 	switch {
@@ -139,6 +141,8 @@ func (p *probeDocument) handlerText(name string) string {
 	return text
 }
 
+// contentHover returns the hover for the byte offset at in a row below the header of a probe. It explains a Docker meta
+// variable or the keyword THAT, or else the handler of the section. It returns false if the row has no header.
 func (p *probeDocument) contentHover(row, at int) (langquery.Hover, bool) {
 	header := p.nearestHeader(row)
 	if header < 0 {

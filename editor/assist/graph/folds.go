@@ -42,6 +42,8 @@ type foldCollector struct {
 	commentLines, importLines int         // the number of lines in each group
 }
 
+// visitNode collects the folding ranges of a node and its children. A block gets its own range, and consecutive
+// comments or imports are gathered into one range.
 func (f *foldCollector) visitNode(n syntax.Node) {
 	kind := n.Kind()
 	if kind != syntax.Comment {

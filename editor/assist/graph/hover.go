@@ -140,6 +140,8 @@ func (q *hoverQuery) describeMetaVariable(owner syntax.Node, value source.Span) 
 	return cmp.Or(q.explainMeta(name), q.describeReference(owner, name)), span
 }
 
+// describeInstanceValue returns the hover text for the value of the named property of an instance, and the span that
+// the text applies to. A property that is not built in is described as the override of a variable.
 func (q *hoverQuery) describeInstanceValue(owner syntax.Node, name string, value source.Span) (string, source.Span) {
 	switch {
 	case name == "name":

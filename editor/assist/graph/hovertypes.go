@@ -42,6 +42,8 @@ func (q *hoverQuery) describeUnknownType(name string) string {
 	return s.String()
 }
 
+// describeComponent returns the Markdown of the hover for a component: its documentation, installer, relations to other
+// types, exports, imports and instances.
 func (q *hoverQuery) describeComponent(c *model.Component) string {
 	var s render.Sheet
 	s.Add(fmt.Sprintf("**%s** %s — %s", q.translate("component"), code(c.Name), code(c.File)))
@@ -142,6 +144,8 @@ func (q *hoverQuery) originOf(c *model.Component, v model.Variable) string {
 	return ""
 }
 
+// listImports adds the imports of a component to the sheet, each with the components that export it. It lists at most
+// render.Max imports, and adds nothing if there are none.
 func (q *hoverQuery) listImports(s *render.Sheet, c *model.Component) {
 	list := q.types.Imports(c)
 	if len(list) == 0 {
@@ -174,6 +178,8 @@ func (q *hoverQuery) listImports(s *render.Sheet, c *model.Component) {
 	}
 }
 
+// describeFacet returns the Markdown of the hover for a facet: its documentation, the facets that it extends, its
+// components, children, exports and importers.
 func (q *hoverQuery) describeFacet(f *model.Facet) string {
 	var s render.Sheet
 	s.Add(fmt.Sprintf("**%s** %s — %s", q.translate("facet"), code(f.Name), code(f.File)))

@@ -241,6 +241,8 @@ func (s *importScan) offerVariable(o *importableType, rank int, label string) {
 	}
 }
 
+// buildItem returns the completion item that imports a variable, or all variables of a type. If the component imports
+// from itself, the inserted text also makes the import optional, unless it already is.
 func (s *importScan) buildItem(comp *completer, c candidate) langquery.Item {
 	o := c.data.(*importableType)
 	item := langquery.Item{

@@ -58,6 +58,8 @@ func nameOrPlaceholder(name string) string {
 	return name
 }
 
+// typeSymbol returns the outline symbol of a component or facet, with its properties as children. start is the byte
+// offset of the node's chunk in the file.
 func (d *document) typeSymbol(start int, n syntax.Node) langquery.Symbol {
 	s := langquery.Symbol{
 		Name:   nameOrPlaceholder(nameOf(n)),
@@ -81,6 +83,8 @@ func (d *document) typeSymbol(start int, n syntax.Node) langquery.Symbol {
 	return s
 }
 
+// propertySymbol returns the outline symbol of a property. For "exports", each exported variable is a child symbol.
+// start is the byte offset of the node's chunk in the file.
 func propertySymbol(start int, n syntax.Node) langquery.Symbol {
 	s := langquery.Symbol{
 		Name:   nameOf(n),

@@ -29,6 +29,8 @@ type document struct {
 	exportersByPrefix map[string][]string
 }
 
+// openDocument returns a recipe file of the snapshot, with the language, component and action that follow from its path
+// and text. It returns false if the snapshot has no text for the file.
 func openDocument(snap langquery.Snapshot, file string) (*document, bool) {
 	text, ok := snap.Text(file)
 	if !ok {

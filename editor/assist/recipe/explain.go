@@ -176,6 +176,8 @@ var tagDocs = map[string]i18n.Text{
 	"update":       "During an update: `status`, `prefix`, `instancePath`, `vars`.",
 }
 
+// tagHover returns the hover for the template tag at the byte offset at. It explains a built-in tag, or the imports
+// that have the named variable. It returns false if there is no named tag at that offset.
 func (d *document) tagHover(at int) (langquery.Hover, bool) {
 	found, _ := recipe.Tags(d.text)
 	for _, t := range found {

@@ -41,6 +41,8 @@ type declaredVersion struct {
 	at   detect.Place
 }
 
+// readWorkspace reads go.work and the modules that it uses, or only go.mod if the project has no go.work. It reports
+// errors as failures of p, and returns what it could read.
 func readWorkspace(p *detect.Project) workspace {
 	w := workspace{isWorkspace: p.Has(goWork), modules: map[string]string{}}
 	if !w.isWorkspace {
@@ -69,6 +71,8 @@ func readWorkspace(p *detect.Project) workspace {
 	return w
 }
 
+// readModule parses the go.mod in dir, and adds its module, directives and requirements to the workspace. It reports an
+// invalid file as a failure of p.
 func (w *workspace) readModule(p *detect.Project, dir string) {
 	name := path.Join(dir, goMod)
 	p.WarnUnlessUTF8(name, "go")

@@ -171,6 +171,8 @@ func isBuildTagSet(tag string) bool {
 
 var mainFunction = regexp.MustCompile(`\bfunc main\(`)
 
+// loadPackage reads the Go files in dir, and returns their imports, whether they form a main program, and whether they
+// seem to listen on a port. The result is cached.
 func (r packageReader) loadPackage(dir string) goPackage {
 	found, known := r.cache[dir]
 	if known {

@@ -46,6 +46,8 @@ func pluginPattern(ids string) *regexp.Regexp {
 		`(^|[{;])\s*(` + ids + `)\s*($|[;}])`)
 }
 
+// readGradle reads the build scripts and the wrapper's version of a Gradle project. It adds the Java version that a
+// very old or new wrapper needs to the declared versions.
 func readGradle(p *detect.Project) *gradle {
 	g := &gradle{project: p}
 	for _, name := range p.Files {
@@ -77,6 +79,8 @@ func (g *gradle) scriptText(file string) string {
 	return comment.ReplaceAllString(g.project.Text(file), "")
 }
 
+// readBuildScript adds the module of a Gradle script to g, with its framework, dependencies and packaging, and records
+// the Java versions that the script declares. It matches patterns in the text, and does not run Gradle.
 func (g *gradle) readBuildScript(file string) {
 	text := g.scriptText(file)
 	m := module{dir: path.Dir(file), file: file, framework: frameworkOf(text)}
@@ -131,6 +135,8 @@ func (g *gradle) buildTasks(m *module) string {
 	return "assemble"
 }
 
+// buildStage returns the Dockerfile stage that builds a module with the given major version of Java, or all modules if
+// built is nil. It uses the project's Gradle wrapper if there is one, and an image of Gradle otherwise.
 func (g *gradle) buildStage(built *module, java int) detect.Stage {
 	// The wrapper's jar is called directly, because its script often is not executable or has CRLF line endings.
 	s := detect.Stage{From: fmt.Sprintf("eclipse-temurin:%d-jdk", java), Name: "build", Fallback: []string{jdk}}

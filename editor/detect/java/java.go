@@ -62,6 +62,9 @@ type buildTool interface {
 	outputDir() string
 }
 
+// describe returns the description of a Maven or Gradle project: the stages of its image, its start command and the
+// services that it needs. For a library or a project with its own processes, the image contains all modules, and no
+// start command is proposed. It reports problems to p.
 func describe(p *detect.Project) *detect.Description {
 	var tool buildTool
 	if p.Manifest == pomFile {

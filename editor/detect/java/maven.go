@@ -172,6 +172,8 @@ func (effective effectivePOM) expandProperties(text string) string {
 
 var mainElement = regexp.MustCompile(`<(?:mainClass|Main-Class)>([^<]+)<`)
 
+// describeModule returns the module of a POM file. It derives the framework from the dependencies, and the main class
+// and the packaging from the plugins and the sources.
 func (m *maven) describeModule(file string, raw pom, effective effectivePOM) module {
 	found := module{dir: path.Dir(file), file: file, dependencies: effective.dependencies}
 	var named, artifacts string
@@ -217,6 +219,8 @@ func mavenBase(java int) detect.Stage {
 	return detect.Stage{From: fmt.Sprint("maven:3.9-eclipse-temurin-", java), Fallback: []string{jdk, "maven"}}
 }
 
+// buildStage returns the Dockerfile stage that packages a module with the given major version of Java, or all modules
+// if built is nil. The stage skips the tests.
 func (m *maven) buildStage(built *module, java int) detect.Stage {
 	line := mvn + " -DskipTests"
 	if m.usesDefaultCompiler { // the fallback's Maven would compile for Java 5

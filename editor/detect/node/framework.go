@@ -127,6 +127,8 @@ func (p *project) buildFlag(m *manifest, names ...string) string {
 	return ""
 }
 
+// detectVite returns the build command and the output folder of a single-page site that Vite builds. It returns the
+// zero framework if the package has no index.html.
 func (p *project) detectVite(m *manifest) framework {
 	_, config := p.readConfig(m, "vite.config")
 	root := configValue(config, "root")
@@ -212,6 +214,8 @@ func (p *project) detectAstro(m *manifest) framework {
 
 var svelteAdapter = regexp.MustCompile(`@sveltejs/adapter-(\w+)`)
 
+// detectSvelteKit returns how a SvelteKit package is built and served: as a static site with adapter-static, and as a
+// Node server otherwise. It adds a note for adapter-auto, and a warning for an adapter that makes no server for Node.
 func (p *project) detectSvelteKit(m *manifest) framework {
 	f := framework{name: "SvelteKit", build: "vite build"}
 	name, config := p.readConfig(m, "svelte.config")

@@ -35,6 +35,8 @@ type installation struct {
 	hasComplexHook bool
 }
 
+// planInstallation returns whether the dependencies can be installed before the source is copied, and which install
+// hooks must then run later. It also adds findings for missing local dependencies and for a committed node_modules.
 func (p *project) planInstallation() (plan installation) {
 	allMatch := func(commands []command, patterns ...*regexp.Regexp) bool {
 		return !slices.ContainsFunc(commands, func(c command) bool {

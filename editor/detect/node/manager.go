@@ -44,6 +44,8 @@ type packageManager struct {
 // isYarnBerry reports whether the manager is Yarn 2 or later, which shares little with Yarn 1.
 func (m packageManager) isYarnBerry() bool { return m.tool == yarn && m.major > 1 }
 
+// chooseManager returns the package manager and its version, from the project's declaration or else from its lock
+// files. It adds a note for each lock file of another manager, and reports an invalid version as a failure.
 func (p *project) chooseManager() packageManager {
 	chosen, wanted := p.declaredManager()
 	for _, other := range tools {

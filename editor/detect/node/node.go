@@ -38,6 +38,8 @@ type project struct {
 // usualPort is the port that most Node programs use without PORT.
 const usualPort = 3000
 
+// describe returns the description of a Node project, as a static site or as a program. It chooses the package to run,
+// the version of Node and the package manager, and reports problems to files.
 func describe(files *detect.Project) *detect.Description {
 	p := &project{Project: files, manifests: map[string]*manifest{}}
 	p.root = p.manifestIn(".")
@@ -94,6 +96,9 @@ func (p *project) describeSite(site *static.Site) *detect.Description {
 	return site.Describe(p.Project)
 }
 
+// describeProgram returns the description of a project that runs in Node: its start, release and setup commands, the
+// services that it needs, and the stages of its image. It adds a note if the program seems to be a worker, or if its
+// front end is not built.
 func (p *project) describeProgram() *detect.Description {
 	d := &detect.Description{Port: usualPort, Start: p.startCommand()}
 	p.proposeServices(d)

@@ -96,6 +96,9 @@ func (p *project) declaredVersion() (string, detect.Place) {
 	return "*", detect.Place{File: p.root.file}
 }
 
+// chooseVersion returns the version of Node for the image, which is the first preferred version that the project
+// allows. Old dependencies can select an older version, and a version below oldestMajor is raised, both with a note. If
+// the declared version is invalid or does not exist, it reports a failure and returns the zero version.
 func (p *project) chooseVersion() version {
 	text, at := p.declaredVersion()
 	wanted := cmp.Or(versionAliases[strings.TrimPrefix(strings.ToLower(text), "lts/")], text)

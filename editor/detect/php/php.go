@@ -42,6 +42,8 @@ type framework struct {
 	build []string
 }
 
+// describe returns the description of a PHP project, whose image has Apache, the extensions and the dependencies. It
+// proposes Apache as the start command if it finds a document root, and reports problems to p.
 func describe(p *detect.Project) *detect.Description {
 	c := readComposer(p)
 	version := c.chooseVersion(p)
@@ -151,6 +153,8 @@ var (
 	}
 )
 
+// describeLaravel adds to d what a Laravel project needs: its migration, key, data folders, database and Redis, with
+// their variables. It returns the variables and build commands for the image.
 func describeLaravel(p *detect.Project, d *detect.Description) framework {
 	d.Summary = append(d.Summary, "Laravel")
 	d.Release = "php artisan migrate --force"
@@ -197,6 +201,8 @@ func describeLaravel(p *detect.Project, d *detect.Description) framework {
 	return f
 }
 
+// describeSymfony adds to d what a Symfony project needs: its secret, its Doctrine migration, and the database that
+// .env names. It returns the variables and build commands for the image.
 func describeSymfony(p *detect.Project, c composer, d *detect.Description) framework {
 	d.Summary = append(d.Summary, "Symfony")
 	d.Env = map[string]string{"APP_SECRET": detect.Secret}

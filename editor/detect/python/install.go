@@ -73,6 +73,8 @@ func (p *project) chooseInstaller(m manifest) {
 	}
 }
 
+// usePip reads a requirements file, and makes pip the installer of the project. The installer's commands first delete
+// the lines that cannot be installed from the copies of the files in the image.
 func (p *project) usePip(file string) {
 	var r requirements
 	p.readRequirements(file, &r)
@@ -187,6 +189,8 @@ type pipenvFile struct {
 	}
 }
 
+// usePipenv reads the libraries of the Pipfile, and makes Pipenv the installer of the project. It uses Pipfile.lock
+// only if that file has all libraries, and warns if it lacks one.
 func (p *project) usePipenv() {
 	var f pipenvFile
 	p.TOML(pipfile, &f)

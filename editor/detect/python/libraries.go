@@ -151,6 +151,8 @@ var drivers = []struct {
 	{"beanie", detect.MongoDB, ""},
 }
 
+// proposeServices adds to the description the services that the project's drivers and Celery suggest, with DATABASE_URL
+// in the form that its libraries expect. It also marks Flask's instance folder, or the databases in it, as data.
 func (p *project) proposeServices() {
 	p.desc.Variables = map[detect.Service]map[string]string{}
 	alchemy := p.findLibrary("sqlalchemy", "flask-sqlalchemy", "sqlmodel")

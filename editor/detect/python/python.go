@@ -50,6 +50,8 @@ type project struct {
 	createsTables bool
 }
 
+// describe returns the description of a Python project: its version and installer, its program, the services that it
+// needs, and the stages of its image. It reports problems to files.
 func describe(files *detect.Project) *detect.Description {
 	p := &project{Project: files, desc: &detect.Description{Port: defaultPort}}
 	m := p.readPyproject()

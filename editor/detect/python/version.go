@@ -65,6 +65,8 @@ func (p *project) chooseVersion(m manifest) {
 	p.chooseInRange(m)
 }
 
+// chooseInRange sets p.version to a version of Python that pyproject.toml allows. It tries the newest version that
+// suits the pinned libraries, then older versions, then newer versions. It reports a failure if none is allowed.
 func (p *project) chooseInRange(m manifest) {
 	allowed := m.Project.Python
 	if m.Tool.Poetry != nil && allowed == "" {

@@ -29,6 +29,8 @@ var (
 	lockedGem = regexp.MustCompile(`(?m)^    ([\w.-]+) \(([^)]+)\)$`)
 )
 
+// readBundle returns the gems that the Gemfile names outside of development groups, and the versions in the lock file.
+// It reports a merge conflict in the lock file as a failure of p.
 func readBundle(p *detect.Project) bundle {
 	p.WarnUnlessUTF8(gemfile, "Bundler")
 

@@ -19,6 +19,8 @@ var Language = detect.Language{
 
 const gemHome = "/home/" + detect.AppUser + "/gems"
 
+// describe returns the description of a Ruby project, with or without Rails: its start command, the services that it
+// needs, and an image whose gems are built in a separate stage. It reports problems to p.
 func describe(p *detect.Project) *detect.Description {
 	b := readBundle(p)
 	version := chooseVersion(p)

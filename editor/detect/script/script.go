@@ -61,6 +61,9 @@ var (
 		`deps\.edn|[^/]*\.(csproj|sln|cabal))$`)
 )
 
+// describe returns the description of a project that consists of scripts. The image has the interpreters and Debian
+// tools that its commands call. A project with Go files that calls no interpreter is described as a Go program, and the
+// manifest of an unknown language is reported as a failure of p.
 func describe(p *detect.Project) *detect.Description {
 	file := p.Manifest
 	if !slices.Contains(programFiles, file) && !slices.Contains(browserFiles, file) {

@@ -110,6 +110,8 @@ func Decode(data []byte) (Message, *Error) {
 	return m, nil
 }
 
+// readID returns the canonical form of a JSON-RPC id, or "" if the id is missing or null. It returns false if the id is
+// neither a string nor a number.
 func readID(raw json.RawMessage) (ID, bool) {
 	raw = bytes.TrimSpace(raw)
 	if len(raw) == 0 || string(raw) == "null" {

@@ -26,6 +26,8 @@ func Events(ctx context.Context, f *client.Client) ([]calibrate.Event, error) {
 	return eventsOf(history, st.Instances), nil
 }
 
+// eventsOf converts the history of a deployment to events for the calibration. It keeps only the creation and
+// configuration of machines and valid changes of state, and only for the given instances.
 func eventsOf(history []api.Record, instances []api.Instance) []calibrate.Event {
 	known := map[string]api.Instance{}
 	for _, i := range instances {

@@ -20,6 +20,8 @@ func Entry(r api.Record) (trace.Entry, bool) {
 	return e, shown
 }
 
+// convertRecord converts a record of a deployment's history to a trace entry, and reports whether the entry should be
+// shown. Internal and refused operations, unknown kinds, and successful changes that keep the state are not shown.
 func convertRecord(r api.Record, action status.Action) (trace.Entry, bool) {
 	switch r.Kind {
 	case "operation":

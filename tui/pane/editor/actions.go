@@ -33,6 +33,8 @@ func (p *Pane) Actions() []pane.Action {
 // noFile is the reason why most actions are disabled when no file is open.
 const noFile i18n.Text = "no file is open: ^O opens one"
 
+// fileActions returns the actions that save, close and switch files, and that resolve a conflict with the file on disk.
+// An action that is unavailable has the reason in Off.
 func (p *Pane) fileActions() []pane.Action {
 	t := p.currentTab()
 	none := reasonIf(t == nil, noFile)
@@ -119,6 +121,8 @@ func (p *Pane) notEditableReason() i18n.Text {
 	return t.readOnly
 }
 
+// textActions returns the actions that edit the current text, such as undo, paste, completion and quick fix. An action
+// that is unavailable has the reason in Off.
 func (p *Pane) textActions() []pane.Action {
 	off := p.notEditableReason()
 	none := reasonIf(p.currentTab() == nil, noFile)
@@ -156,6 +160,8 @@ func (p *Pane) textActions() []pane.Action {
 	}
 }
 
+// searchActions returns the actions that find, replace and go to a line in the current file. An action that is
+// unavailable has the reason in Off.
 func (p *Pane) searchActions() []pane.Action {
 	none := reasonIf(p.currentTab() == nil, noFile)
 	idle := none

@@ -102,6 +102,8 @@ func (p *Pane) drawEmpty(f *frame) {
 	}
 }
 
+// drawTabs draws the bar of open files, with an ellipsis for the tabs that do not fit. It records the extent of each
+// tab in p.layout for mouse clicks.
 func (p *Pane) drawTabs(f *frame) {
 	w, _ := f.g.Size()
 	more := f.Theme.Glyphs().Ellipsis

@@ -43,6 +43,8 @@ func keyOf(msg tea.KeyPressMsg) string {
 	return key
 }
 
+// handleKey passes a key to the first part of the editor that takes it, and returns the resulting intents. The order is
+// the conflict question, the search bar, Vim mode, the completion list, the snippet, and plain editing.
 func (p *Pane) handleKey(msg tea.KeyPressMsg) []pane.Intent {
 	key := keyOf(msg)
 

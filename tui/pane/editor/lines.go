@@ -273,6 +273,8 @@ func (pt *painter) drawRun(y, column int, s string, k byteStyle, isCursorLine bo
 	pt.area.Put(column-pt.left, y, s, style)
 }
 
+// cellStyle returns the style of a cell of text. It combines the syntax colour with the background of the selection, a
+// match or the cursor line, with the caret, and with the underline of a finding.
 func (pt *painter) cellStyle(k byteStyle, isCursorLine bool) cell.Style {
 	f := pt.f
 	style := f.style(k.role)

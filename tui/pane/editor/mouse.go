@@ -22,6 +22,8 @@ type click struct {
 	firstSelection source.Span // the selection made by the first press, which dragging extends
 }
 
+// handleMouse scrolls, clicks or drags in the editor, and returns the resulting intents. An open completion list gets
+// the event first.
 func (p *Pane) handleMouse(msg tea.MouseMsg) []pane.Intent {
 	m := msg.Mouse()
 	if p.completer.isOpen() {
@@ -48,6 +50,8 @@ func (p *Pane) handleMouse(msg tea.MouseMsg) []pane.Intent {
 	return nil
 }
 
+// handleWheel scrolls the text by three lines, or sideways by four cells with Shift or a horizontal wheel. Wrapped text
+// does not scroll sideways.
 func (p *Pane) handleWheel(m tea.Mouse) []pane.Intent {
 	t := p.currentTab()
 	if t == nil {
@@ -71,6 +75,8 @@ func (p *Pane) handleWheel(m tea.Mouse) []pane.Intent {
 	return nil
 }
 
+// handleMousePress activates a clicked tab, and closes it for the middle button. In the text, a left click places the
+// cursor, repeated clicks select more, and Shift extends the selection. A click in the gutter counts as a triple click.
 func (p *Pane) handleMousePress(m tea.Mouse) []pane.Intent {
 	for _, s := range p.layout.tabs {
 		if m.Y == 0 && p.layout.hasTabBar && m.X >= s.from && m.X < s.to {

@@ -86,6 +86,8 @@ func (p *Pane) drawCompletion(f *frame) {
 	p.drawDoc(f, area, y)
 }
 
+// drawItems draws the visible items of the completion list and its scroll bar. The selection is faint if Enter does not
+// accept it.
 func (p *Pane) drawItems(f *frame) {
 	c := &p.completer
 	g := f.g.Sub(c.listArea)

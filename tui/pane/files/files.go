@@ -313,6 +313,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	p.list.Bar(g, f.Theme)
 }
 
+// drawRow draws a file or folder on line y, indented by its depth, with its status marks at the right edge.
 func (p *Pane) drawRow(g *cell.Grid, y int, r row, t *theme.Theme) {
 	w, _ := g.Size()
 	marks, role := p.statusMarks(r, t)

@@ -225,6 +225,8 @@ func (p *Pane) translateFact(f fact) row {
 	return r
 }
 
+// drawRow draws a heading, or a name with its text in the second column, on line y. The row of the state also gets the
+// glyph of the instance's current state.
 func (p *Pane) drawRow(g *cell.Grid, y int, r row, t *theme.Theme) {
 	w, _ := g.Size()
 	w--

@@ -116,6 +116,8 @@ const (
 	minReasonWidth = 10
 )
 
+// drawRow draws an instance on line y: its fold sign, state glyph, name and rollout tag. From the given column it draws
+// the state and its reason as far as they fit, or the component if there is no run.
 func (p *Pane) drawRow(g *cell.Grid, y int, r row, column int, t *theme.Theme) {
 	w, _ := g.Size()
 	w-- // column of the scroll bar

@@ -127,6 +127,8 @@ func fitColumns(rows []tableRow, room int, t *theme.Theme) (widths [figureColumn
 	return widths
 }
 
+// draw draws the row on line y, with the name at the left, the state at the column stateAt, and the figures at the
+// right. If space is short, an urgent state displaces figures, and any other state is left out.
 func (r tableRow) draw(g *cell.Grid, y, stateAt int, widths [figureColumns]int, t *theme.Theme) {
 	end, _ := g.Size()
 	end-- // the scroll bar
@@ -152,6 +154,8 @@ func (r tableRow) draw(g *cell.Grid, y, stateAt int, widths [figureColumns]int, 
 	}
 }
 
+// tableRow returns the name and the state of an instance as a row of the table. In a real run, the row also has the
+// measured figures and the state of the build.
 func (p *Pane) tableRow(r *row, t *theme.Theme) (out tableRow) {
 	style := pane.InstanceStyle(t, r.status)
 	out.name = p.nameSpans(r, style, t)

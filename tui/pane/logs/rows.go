@@ -75,6 +75,8 @@ type columns struct {
 	language    diag.Language
 }
 
+// columnsFor returns where the label and the text of a log line begin in a pane of the width w, and how wide the text
+// is. A narrow pane has no time, and short labels in place of paths.
 func (p *Pane) columnsFor(w int) (c columns) {
 	if w >= minWidthForTime {
 		c.label = len("15:04:05 ")
@@ -169,6 +171,8 @@ func (p *Pane) topFor(last, h int, c columns) int {
 	return 0
 }
 
+// drawRows draws the visible log lines and the scroll bar, and scrolls the selected line into view. It records in
+// p.drawnRows which log row each screen line shows.
 func (p *Pane) drawRows(g *cell.Grid, f pane.Frame) {
 	w, h := g.Size()
 	c := p.columnsFor(w)

@@ -217,6 +217,8 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	return nil
 }
 
+// handleInput returns the intents of the action that a key triggers. Any other key or click goes to the history of
+// releases if it is shown. Otherwise it may select a destination, which scrolls the plan back to its top.
 func (p *Pane) handleInput(msg tea.Msg) []pane.Intent {
 	key, isKey := msg.(tea.KeyPressMsg)
 	if isKey {

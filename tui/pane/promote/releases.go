@@ -162,6 +162,8 @@ func (p *Pane) handleHistoryInput(msg tea.Msg) []pane.Intent {
 	return p.requestDiff()
 }
 
+// drawHistory draws the saved files and the releases as a list, the newest first, with the diff and the footer below.
+// It wraps the diff again if the width has changed.
 func (p *Pane) drawHistory(g *cell.Grid, f pane.Frame) {
 	t := f.Theme
 	h := &p.history

@@ -72,6 +72,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	p.list.Bar(g.Sub(cell.Rect{W: w, H: p.drawnRows}), t)
 }
 
+// buildRows returns the rows of the pane in the order alarms, rules, jobs, commands and probes.
 func (p *Pane) buildRows(t *theme.Theme, chartWidth int) (rows []row) {
 	a := p.automation()
 	for _, text := range a.AlarmWords() {
@@ -154,6 +155,8 @@ func (p *Pane) lastRunNotes(startedAt time.Time, r manager.Result) (notes []i18n
 	return []i18n.Text{i18n.Textf("ran at %s, done", p.formatTime(cmp.Or(startedAt, r.At)))}
 }
 
+// ruleRow returns the row of a rule, with its condition and commands, and notes about its last and next run. The sign
+// shows whether the rule needs attention, is frozen, is not accepted, or has fewer replicas than it wants.
 func (p *Pane) ruleRow(t *theme.Theme, r manager.RuleStatus) row {
 	glyphs := t.Glyphs()
 	out := row{sign: glyphs.Started, role: theme.Good, name: r.Name}
@@ -191,6 +194,8 @@ func (p *Pane) ruleRow(t *theme.Theme, r manager.RuleStatus) row {
 	return out
 }
 
+// jobRow returns the row of a scheduled job, with its times and command, its last result, and its next run or the
+// reason why it does not run.
 func (p *Pane) jobRow(t *theme.Theme, j manager.JobStatus) row {
 	out := row{
 		sign: t.Glyphs().Started,

@@ -19,6 +19,8 @@ const (
 	maxChartHeight = 8
 )
 
+// probeRow returns the row of a probe, with its value, notes and a chart that is chartWidth cells wide. The sign shows
+// whether the probe fails, its condition holds, or no instance reports it.
 func (p *Pane) probeRow(t *theme.Theme, s *manager.ProbeStatus, chartWidth int) row {
 	glyphs := t.Glyphs()
 	out := row{

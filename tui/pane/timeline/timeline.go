@@ -429,6 +429,8 @@ func cutPath(path string, w int, ellipsis string) string {
 	return cell.CutStart(path, w, ellipsis)
 }
 
+// drawRow draws a trace entry on line y: its time, path, event and text. While the user looks at the past, later
+// entries are muted.
 func (p *Pane) drawRow(g *cell.Grid, y int, e trace.Entry, c columns, t *theme.Theme) {
 	w, _ := g.Size()
 	w--

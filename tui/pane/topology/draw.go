@@ -143,6 +143,8 @@ func (pt *painter) drawBoxes() {
 	}
 }
 
+// drawBox draws the content of the box with the index i, but not its border: its texts and badges, the glyph of its
+// state, a glyph for each hidden instance, and the mark of an edge to itself.
 func (pt *painter) drawBox(i int, box *diagram.Box) {
 	state, running := pt.p.statusOf(box.ID)
 	style := pane.InstanceStyle(pt.t, state)

@@ -23,6 +23,8 @@ type filterTerm struct {
 	re      *regexp.Regexp
 }
 
+// parseFilter parses a filter of words that are separated by blanks. The prefix "!" negates a word, "state:" matches
+// states, and "re:" begins a regular expression. A word with an invalid regular expression is ignored.
 func parseFilter(text string) filter {
 	f := filter{text: strings.TrimSpace(text)}
 	for _, field := range strings.Fields(text) {

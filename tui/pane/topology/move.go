@@ -160,6 +160,8 @@ func clampOffset(at, window, size int) int {
 	return max(0, min(at, size-window))
 }
 
+// handleMouse passes wheel events and left clicks in the diagram to their handlers, and scrolls the diagram while the
+// user drags it. Only a click returns intents.
 func (p *Pane) handleMouse(msg tea.MouseMsg) []pane.Intent {
 	at := msg.Mouse()
 	switch msg := msg.(type) {

@@ -106,6 +106,8 @@ func (p *Pane) buildLines(w int, t *theme.Theme) (lines []line, first, end int) 
 	return lines, first, end
 }
 
+// lossDetails returns the lines that explain a loss: what was seen when it was played, the notes of the report, the fix
+// with its gains and cautions or why there is none, and the guesses of the simulation.
 func (p *Pane) lossDetails(l weak.Loss) (list []remark) {
 	r := p.state.Report
 

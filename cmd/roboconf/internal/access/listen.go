@@ -25,6 +25,8 @@ func WithPortCommands(s cli.Streams, h *reach.Host, manage *cobra.Command) *cobr
 	return manage
 }
 
+// listenCommand returns the command "manage listen", which prints where a manager serves its console and its API. With
+// an argument, the command first changes that address.
 func listenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var q api.ListenSettings
 	var format string
@@ -109,6 +111,8 @@ func writeListening(s cli.Streams, l api.Listening, format string) (err error) {
 	return err
 }
 
+// auditCommand returns the command "audit", which prints the requests that a manager has received over TCP, including
+// the refused requests.
 func auditCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var site, format string
 	cmd := &cobra.Command{

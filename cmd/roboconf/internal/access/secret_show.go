@@ -18,6 +18,8 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
+// showSecretCommand returns the command "secret show", which fetches the generated passwords of a deployment and prints
+// one in clear text. Without arguments, it lists the instances and variables that have a password.
 func showSecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var site, at string
 	cmd := &cobra.Command{

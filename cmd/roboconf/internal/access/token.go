@@ -45,6 +45,8 @@ func parseRole(typed string) api.Role {
 	return api.Role(typed)
 }
 
+// tokenAddCommand returns the command "token add", which asks the manager for a new access token, and prints its
+// secret.
 func tokenAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var q api.TokenRequest
 	var role, format string
@@ -95,6 +97,7 @@ func tokenAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// tokenListCommand returns the command "token list", which prints the access tokens and login links of a manager.
 func tokenListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var site, format string
 	cmd := &cobra.Command{
@@ -127,6 +130,7 @@ func tokenListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// writeTokens prints a table of tokens and login links to the standard output, and marks the entries that have expired.
 func writeTokens(s cli.Streams, list []api.Token) error {
 	table := tabwriter.NewWriter(s.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, strings.Join(s.Texts("NAME", "KIND", "ROLE", "APPLICATION", "SESSIONS", "EXPIRES"), "\t"))
@@ -149,6 +153,7 @@ func writeTokens(s cli.Streams, list []api.Token) error {
 	return table.Flush()
 }
 
+// tokenRemoveCommand returns the command "token remove", which asks the manager to revoke the named tokens.
 func tokenRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "remove NAME...",

@@ -54,6 +54,8 @@ func TrustCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// trustRemoveCommand returns the command "trust remove", which removes folders from the trust store of this host, or
+// with --at from the host of an environment's manager. It stops at the first error.
 func trustRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	at := ""
 	cmd := &cobra.Command{
@@ -85,6 +87,8 @@ func trustRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// trustAddCommand returns the command "trust add", which prints how an application uses this host, and records these
+// uses as allowed in the trust store. With --at, it allows them on the host of an environment's manager instead.
 func trustAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	at := ""
 	cmd := &cobra.Command{

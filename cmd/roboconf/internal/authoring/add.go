@@ -98,6 +98,7 @@ func (o changeOptions) previewAndWrite(ctx context.Context, s cli.Streams, ask b
 	return nil
 }
 
+// paintDiff returns a unified diff in colour, with each line made safe for a terminal. It prints nothing.
 func paintDiff(s cli.Streams, diff string) string {
 	var out strings.Builder
 	roles := map[byte]theme.Role{'+': theme.Good, '-': theme.Severe, '@': theme.Muted}
@@ -186,6 +187,8 @@ type addAppOptions struct {
 	needs, cron []string
 }
 
+// addAppCommand returns the command "add app", which previews and writes the components for the processes of the user's
+// own program.
 func addAppCommand(s cli.Streams) *cobra.Command {
 	var o addAppOptions
 	cmd := &cobra.Command{
@@ -235,6 +238,8 @@ with the dependencies, as after roboconf init, and the drivers among them sugges
 	return cmd
 }
 
+// run parses the flags --needs, --cron and --source, and adds the program to the draft. It leaves the writing of the
+// draft to the caller.
 func (o addAppOptions) run(ctx context.Context, d *edit.Draft) (err error) {
 	a := o.app
 	if slices.Contains(o.needs, "none") {

@@ -77,6 +77,7 @@ func CheckCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// addFlags defines the flags of the command "check" and their shell completions, and binds the flags to o.
 func (o *checkOptions) addFlags(cmd *cobra.Command, s cli.Streams) {
 	f := cmd.Flags()
 	cli.FormatFlag(cmd, &o.format, "text, json (one line per folder), sarif (2.1.0) or github (annotations)",
@@ -106,6 +107,8 @@ func (o *checkOptions) addFlags(cmd *cobra.Command, s cli.Streams) {
 	}
 }
 
+// run checks the folders and prints the findings, once or, with --watch, after each change. With --fix, it first
+// applies the automatic fixes. It returns an error if a finding must fail the command.
 func (o checkOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dirs []string) error {
 	if err := o.validate(s.Language()); err != nil {
 		return err

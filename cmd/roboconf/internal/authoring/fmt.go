@@ -60,6 +60,8 @@ func FmtCommand(s cli.Streams) *cobra.Command {
 	return cmd
 }
 
+// run formats the given files, and the files in the given folders. It refuses to rewrite the files of a package. It
+// returns cli.ErrProblems if a file has errors, or if --check finds a file that is not formatted.
 func (o fmtOptions) run(ctx context.Context, s cli.Streams, paths []string) error {
 	for _, path := range paths {
 		target, _ := filepath.EvalSymlinks(path) // expandFolders reports a path that does not exist
@@ -226,6 +228,8 @@ func expandFolders(paths []string) ([]string, error) {
 	return files, nil
 }
 
+// findFormattableFiles walks dir and returns the files that should be formatted. It skips packages and hidden files and
+// folders, but includes the rollout files of environments.
 func findFormattableFiles(dir string) ([]string, error) {
 	if info, err := os.Lstat(dir); err == nil && !info.IsDir() {
 		dir += string(filepath.Separator) // otherwise WalkDir does not follow a link to a folder

@@ -60,6 +60,8 @@ func GraphCommand(s cli.Streams) *cobra.Command {
 	return cmd
 }
 
+// run loads the application in dir, and writes its diagram to the standard output in the chosen format. It draws the
+// components if the application has no instances, and refuses to write a PNG image to a terminal.
 func (o graphOptions) run(ctx context.Context, s cli.Streams, dir string) error {
 	write, err := export.Find(o.format)
 	if err != nil {

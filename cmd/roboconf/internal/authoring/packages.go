@@ -57,6 +57,8 @@ func (o changeOptions) openDraftIfAny() (*edit.Draft, error) {
 	return o.openDraft()
 }
 
+// listPackages prints the given packages as JSON, or as a table that says which packages are added, edited or have a
+// newer version.
 func listPackages(s cli.Streams, list []edit.Entry, format string) error {
 	if format == "json" {
 		return cli.WriteJSON(s.Out, list, "  ")
@@ -94,6 +96,8 @@ func listPackages(s cli.Streams, list []edit.Entry, format string) error {
 	return s.Styles().Table(s.Out, s.Texts("PACKAGE", "VERSION", "PROVIDES", "STATE", "DESCRIPTION"), rows, nil)
 }
 
+// showPackageCommand returns the command "packages show", which prints the page of a package. It uses the application's
+// copy of the package if there is one, and fetches the package otherwise.
 func showPackageCommand(s cli.Streams) *cobra.Command {
 	var o changeOptions
 	cmd := &cobra.Command{
@@ -139,6 +143,8 @@ func showPackageCommand(s cli.Streams) *cobra.Command {
 	return cmd
 }
 
+// upgradeCommand returns the command "packages upgrade", which shows what newer versions of packages change, and writes
+// them into the application after a confirmation.
 func upgradeCommand(s cli.Streams) *cobra.Command {
 	var o changeOptions
 	cmd := &cobra.Command{

@@ -21,6 +21,8 @@ import (
 
 type testPackagesOptions struct{ all, noContainers, keep bool }
 
+// testPackagesCommand returns the command "packages test", which checks, simulates and runs packages in temporary
+// applications.
 func testPackagesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var o testPackagesOptions
 	cmd := &cobra.Command{
@@ -72,6 +74,8 @@ func (o testPackagesOptions) fetchPackages(ctx context.Context, args []string) (
 	return list, nil
 }
 
+// run fetches and tests the packages, and prints each step and a summary. It returns cli.ErrProblems if a step fails.
+// Without a container engine, it only checks and simulates, and then returns an error unless --no-containers is set.
 func (o testPackagesOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, args []string) error {
 	list, err := o.fetchPackages(ctx, args)
 	if err != nil {

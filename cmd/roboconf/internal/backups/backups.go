@@ -96,6 +96,8 @@ func (x Server) printProgress(r api.Report) error {
 	return nil
 }
 
+// nowCommand returns the command "backup now", which makes the manager back up the data of an environment immediately.
+// It prints the progress, and what the backup lacks.
 func nowCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
 		Use:     "now",
@@ -130,6 +132,7 @@ func nowCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 }
 
+// listCommand returns the command "backup list", which fetches and prints the backups of an environment.
 func listCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
@@ -164,6 +167,8 @@ func listCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// writeList prints one line for each backup, with its ID, time, size and host. It marks incomplete backups, and backups
+// before which the data started empty again.
 func writeList(s cli.Streams, list []api.DataBackup) error {
 	if len(list) == 0 {
 		s.Notify("there is no backup yet")
@@ -189,6 +194,8 @@ func writeList(s cli.Streams, list []api.DataBackup) error {
 	return w.Flush()
 }
 
+// fetchCommand returns the command "backup fetch", which downloads a backup into a new, unencrypted file. It refuses to
+// replace a file.
 func fetchCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
 		Use:   "fetch FILE [ID]",

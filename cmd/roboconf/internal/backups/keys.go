@@ -20,6 +20,8 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
+// keyCommand returns the command "backup key", which prints the key that encrypts the backups, or with --ssh the line
+// for authorized_keys. With --ssh, it needs no manager if the environment variable KeyVariable holds the key.
 func keyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	forSSH := false
 	cmd := &cobra.Command{

@@ -93,6 +93,7 @@ type filePatch struct {
 	isNew         bool
 }
 
+// write writes the patch to w in the format of git diff, with the headers for a new or renamed file.
 func (p filePatch) write(w io.Writer) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "diff --git a/%s b/%s\n", p.from, p.to)

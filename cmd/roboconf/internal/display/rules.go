@@ -109,6 +109,8 @@ func writeColumns(s cli.Streams, rows []tableRow, heads ...i18n.Text) error {
 	})
 }
 
+// ruleRows returns a table row for each rule: its condition, its action, the times of its last event and last run, the
+// result, and what happens next.
 func ruleRows(s cli.Streams, rules []manager.RuleStatus, now time.Time) (rows []tableRow) {
 	for _, r := range rules {
 		when := r.WhenWords()
@@ -149,6 +151,8 @@ func jobRows(s cli.Streams, jobs []manager.JobStatus) (rows []tableRow) {
 	return rows
 }
 
+// probeRows returns a table row for each probe, with its current value, its minimum and maximum, and a small chart of
+// its recent values. The environment variables of the process select the characters of the chart.
 func probeRows(s cli.Streams, probes []manager.ProbeStatus, now time.Time) (rows []tableRow) {
 	const chartWidth = 15
 	glyphs := theme.Choose(os.Getenv, true).Glyphs()

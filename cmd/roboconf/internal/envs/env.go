@@ -80,6 +80,8 @@ type listedEnvironment struct {
 	Server *setup.Server `json:"server,omitempty"`
 }
 
+// envListCommand returns the command "env list", which prints the environments of an application. It queries the hosts
+// of their managers in parallel.
 func envListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
@@ -141,6 +143,8 @@ func describeEnvironment(ctx context.Context, a setup.Application, name string) 
 	return l
 }
 
+// writeEnvironments prints a table of environments, followed by their problems. If the list is empty, it prints the
+// command that adds an environment.
 func writeEnvironments(s cli.Streams, dir string, list []listedEnvironment) error {
 	if len(list) == 0 {
 		s.Notify("There is no environment. To add one: %s", appdir.AddCommand(dir, "NAME"))
@@ -179,6 +183,8 @@ func writeEnvironments(s cli.Streams, dir string, list []listedEnvironment) erro
 	return err
 }
 
+// envPricesCommand returns the command "env prices", which downloads the current prices for an environment and writes
+// them into the application.
 func envPricesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
 		Use:   "prices NAME [DIR]",
@@ -201,6 +207,8 @@ func envPricesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 }
 
+// envRemoveCommand returns the command "env remove", which deletes the files of an environment. While the environment
+// is deployed or has leftovers, it fails with an error that names the command to run first.
 func envRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
 		Use:   "remove NAME [DIR]",
@@ -245,6 +253,8 @@ func printChanges(s cli.Streams, format i18n.Text, c setup.Changes) {
 	}
 }
 
+// envRoleCommand returns the command "env role", which prints the Kubernetes account, Role and binding that the manager
+// of an environment needs. It fails for an environment that does not use Kubernetes.
 func envRoleCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
 		Use:   "role NAME [DIR]",

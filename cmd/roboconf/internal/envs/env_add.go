@@ -24,6 +24,8 @@ import (
 
 const passwordFlag = "password-stdin"
 
+// envAddCommand returns the command "env add", which writes the files of a new environment from flags, defaults and the
+// user's answers. It creates nothing at the provider.
 func envAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	on := ""
 	yes := false

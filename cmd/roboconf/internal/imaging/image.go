@@ -51,6 +51,8 @@ func withEngine(ctx context.Context, do func(e *docker.Engine) error) error {
 	return errors.Join(do(e), e.Close())
 }
 
+// buildCommand returns the command "image build", which builds the images for the machines of a trusted application, or
+// one image with the given Debian packages.
 func buildCommand(s cli.Streams) *cobra.Command {
 	var packages []string
 	var clean bool
@@ -188,6 +190,7 @@ func CheckImagesTrusted(s cli.Streams, dir string) error {
 	return err
 }
 
+// listCommand returns the command "image list", which prints the machine images in the container engine.
 func listCommand(s cli.Streams) *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
@@ -226,6 +229,8 @@ func writeImages(s cli.Streams, list []docker.PreparedImage) error {
 	return s.Styles().Table(s.Out, nil, rows, nil)
 }
 
+// saveCommand returns the command "image save", which exports the machine images of an application from the container
+// engine into one file.
 func saveCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:     "save FILE [DIR]",
@@ -261,6 +266,8 @@ func saveCommand(s cli.Streams) *cobra.Command {
 	}
 }
 
+// loadCommand returns the command "image load", which imports the images of a file into the container engine, and
+// prints their tags.
 func loadCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:     "load FILE",
@@ -287,6 +294,8 @@ func loadCommand(s cli.Streams) *cobra.Command {
 	}
 }
 
+// removeCommand returns the command "image remove", which deletes machine images from the container engine. It stops at
+// the first error.
 func removeCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:     "remove TAG...",

@@ -27,6 +27,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/cluster"
 )
 
+// pushCommand returns the command "image push", which builds the machine images of a trusted application, and pushes
+// them to the registry of an environment. It fails if no machine gets its image from a registry.
 func pushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
 		Use:   "push ENVIRONMENT [DIR]",

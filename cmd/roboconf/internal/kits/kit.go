@@ -17,6 +17,8 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// makeCommand returns the command "kit make", which writes programs, exercises and images into one file. It builds or
+// pulls the missing images.
 func makeCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var o makeOptions
 	cmd := &cobra.Command{
@@ -42,6 +44,8 @@ func makeCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// loadCommand returns the command "kit load", which imports the images of a kit into the container engine, and unpacks
+// its projects and exercises.
 func loadCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var into string
 	cmd := &cobra.Command{
@@ -65,6 +69,8 @@ func loadCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// removeCommand returns the command "kit remove", which deletes the build steps of all kits from the container engine,
+// for all its users, and then deletes the local record.
 func removeCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "remove",

@@ -206,6 +206,8 @@ func (m *kitMaker) chooseSamples(names []string) error {
 	return nil
 }
 
+// choosePackages adds the named built-in packages to the subjects of the kit, or all of them if names contains
+// allKeyword. It returns an error for a name that is not a built-in package with a machine.
 func (m *kitMaker) choosePackages(names []string) error {
 	known := []string{allKeyword}
 	for _, p := range packageSubjects() {

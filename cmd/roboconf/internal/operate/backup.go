@@ -132,6 +132,8 @@ func downloadBackup(ctx context.Context, c *client.Client, w io.Writer) (backup.
 	return m, cmp.Or(<-copied, err)
 }
 
+// restoreManagerCommand returns the command "manage restore", which starts a manager from a backup file. The new
+// manager takes over the running agents, unless --without-machines is set.
 func restoreManagerCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	o := &backupOptions{}
 	cmd := &cobra.Command{

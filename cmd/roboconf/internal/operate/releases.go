@@ -69,6 +69,8 @@ func HistoryCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// listReleases fetches the releases of a deployment, and prints them as JSON, or as a table followed by the reasons of
+// aborted releases.
 func listReleases(ctx context.Context, s cli.Streams, d reach.Deployed, format string) error {
 	list, err := client.Get(ctx, d.Client, api.GetReleases, api.None{})
 	switch {

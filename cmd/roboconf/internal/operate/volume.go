@@ -41,6 +41,8 @@ func VolumeCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// volumeListCommand returns the command "volume list", which prints the volumes of machines. It only counts the volumes
+// of other users, unless --all is set.
 func volumeListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var format string
 	var everybody bool
@@ -96,6 +98,8 @@ func deploymentOf(v api.Volume) string {
 	return cmp.Or(deployment.In(v.Source, v.Environment), v.Deployment)
 }
 
+// volumeRemoveCommand returns the command "volume remove", which deletes volumes with their data. It asks before it
+// deletes the volumes of other users, unless --yes is set.
 func volumeRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{

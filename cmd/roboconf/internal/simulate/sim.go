@@ -180,6 +180,7 @@ type (
 	}
 )
 
+// reportRunJSON prints the report of a simulation, with its whole trace, as one line of JSON.
 func reportRunJSON(s cli.Streams, r *simulator.Report) error {
 	out := jsonRun{
 		Seed:    r.Seed,

@@ -327,6 +327,8 @@ func lastStartTime(t *trace.Trace, path string) string {
 	return at
 }
 
+// writeWhy prints the explanation of an instance: its parent and imports, its state in the deployment or in a
+// simulation, the reasons, the advice, and the smallest fix if one was found.
 func writeWhy(s cli.Streams, v whyView) error {
 	var parts []string
 	if v.Parent != "" {

@@ -140,6 +140,7 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// addFlags defines the flags of the command "up" and their shell completions, and binds the flags to o.
 func (o *options) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.broker, "broker",
 		"", "embedded, beside, rabbitmq, container or an address (default: as last time, or embedded)")

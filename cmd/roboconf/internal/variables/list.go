@@ -27,6 +27,8 @@ type variableRow struct {
 	Components []string `json:"components"`
 }
 
+// listCommand returns the command "config list", which prints each variable with its origin, and masks secrets. If the
+// variables have mistakes, it still prints them, and then fails.
 func listCommand(sc *scope) *cobra.Command {
 	asJSON := false
 	cmd := &cobra.Command{

@@ -24,6 +24,8 @@ type assignment struct {
 	secret      bool
 }
 
+// setCommand returns the command "config set", which writes variables into the file of an environment or of the lab.
+// With --secret, it reads the value from a prompt or the standard input, and stores it encrypted.
 func setCommand(sc *scope) *cobra.Command {
 	secret := false
 	cmd := &cobra.Command{
@@ -79,6 +81,8 @@ func parseAssignments(args []string, secret bool) (list []assignment, err error)
 	return list, nil
 }
 
+// importCommand returns the command "config import", which sets the variables that it reads from a file such as .env.
+// It fails if the file has no variable to import.
 func importCommand(sc *scope) *cobra.Command {
 	secret := false
 	cmd := &cobra.Command{

@@ -129,6 +129,8 @@ func addressNotes(server *trainer.Server, all []class.Interface) (notes []i18n.T
 	return notes
 }
 
+// classShowCommand returns the command "class show", which reads the stored table of a class, and prints it as text,
+// JSON or CSV.
 func classShowCommand(s cli.Streams) *cobra.Command {
 	var format string
 	cmd := &cobra.Command{

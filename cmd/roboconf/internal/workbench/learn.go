@@ -150,6 +150,8 @@ func openCourse(path string) (*course.Course, error) {
 	return c, nil
 }
 
+// learnListCommand returns the command "learn list", which prints the exercises of the built-in course or of a given
+// course, with the user's progress.
 func learnListCommand(s cli.Streams) *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
@@ -184,6 +186,8 @@ type listedExercise struct {
 	Skipped bool   `json:"skipped,omitempty"`
 }
 
+// listCourse reads the user's saved work, and prints the exercises with their progress, as a table or as lines of JSON.
+// noEngine says why no container engine is available, or is empty.
 func listCourse(s cli.Streams, c *course.Course, format string, noEngine i18n.Text) error {
 	kept := withSavedWork(c, s.Language())
 	var rows [][]string
@@ -205,6 +209,8 @@ func listCourse(s cli.Streams, c *course.Course, format string, noEngine i18n.Te
 	return s.Styles().Table(s.Out, nil, rows, nil)
 }
 
+// learnCheckCommand returns the command "learn check", which tries the exercises of each given course and prints their
+// problems. It fails with cli.ErrProblems if any course has a problem.
 func learnCheckCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "check DIR|FILE...",
@@ -256,6 +262,8 @@ func exerciseCountText(c *course.Course) i18n.Text {
 	return i18n.Plural(len(c.Exercises), "%d exercise", "%d exercises")
 }
 
+// learnPackCommand returns the command "learn pack", which checks the exercises of a folder, and writes them into one
+// file if they have no problems.
 func learnPackCommand(s cli.Streams) *cobra.Command {
 	var out string
 	cmd := &cobra.Command{
@@ -293,6 +301,7 @@ func learnPackCommand(s cli.Streams) *cobra.Command {
 	return cmd
 }
 
+// learnUnpackCommand returns the command "learn unpack", which creates a folder with the exercises of a packed file.
 func learnUnpackCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:     "unpack FILE DIR",

@@ -70,6 +70,8 @@ func JSON(c checker.Result, lang diag.Language) JSONReport {
 	return report
 }
 
+// problemJSON converts a finding to its JSON form, with texts in lang. It also computes and includes the fixes of the
+// finding.
 func problemJSON(c checker.Result, p diag.Problem, lang diag.Language) jsonProblem {
 	out := jsonProblem{
 		Code:         string(p.Code),

@@ -112,6 +112,8 @@ func (w *sarifWriter) buildRule(code diag.Code) sarifRule {
 	}
 }
 
+// buildResult converts a finding, with its related places and its fixes, to a SARIF result. Each call takes a new
+// fingerprint, so it must be called once for each finding.
 func (w *sarifWriter) buildResult(c checker.Result, p diag.Problem) sarifResult {
 	out := sarifResult{
 		RuleID:       string(p.Code),
