@@ -127,7 +127,8 @@ func (q *eventQueue) siftDown(i int) {
 			break
 		}
 
-		for c := smallest + 1; c < min(smallest+4, n); c++ {
+		end := min(smallest+4, n)
+		for c := smallest + 1; c < end; c++ {
 			if q.heap[c].before(&q.heap[smallest]) {
 				smallest = c
 			}

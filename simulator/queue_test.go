@@ -32,6 +32,30 @@ func TestQueueOrder(t *testing.T) {
 	}
 }
 
+// The leaves of this heap are in descending order. A search for the earliest child that runs on into the children of
+// other nodes lifts the event at 6 below a later one.
+func TestQueueComparesOnlySiblings(t *testing.T) {
+	times := []time.Duration{
+		0, 1, 2, 3, 4,
+		50, 51, 52, 53, 5, 60, 61, 62, 63, 64, 65, 66, 67, 68, 69, 70,
+		100, 99, 98, 97, 96, 95, 94, 93, 92, 91, 90, 89, 88, 87, 86, 85, 6, 200,
+	}
+
+	var q eventQueue
+	for _, at := range times {
+		q.push(event{at: at})
+	}
+
+	var got []time.Duration
+	for e, ok := q.pop(); ok; e, ok = q.pop() {
+		got = append(got, e.at)
+	}
+
+	if want := slices.Sorted(slices.Values(times)); !slices.Equal(got, want) {
+		t.Errorf("got %d, want %d", got, want)
+	}
+}
+
 func TestLuckIsOnesOwn(t *testing.T) {
 	first := newRNG(7, "link", "/vm")
 	again := newRNG(7, "link", "/vm")
