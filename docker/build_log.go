@@ -142,6 +142,8 @@ func (s *buildStep) title() i18n.Text {
 	return i18n.Merge(s.name, i18n.Textf("looking for %s", s.base))
 }
 
+// Write parses each complete line of p, and keeps an incomplete last line for the next call. Lines end with CR or LF,
+// and are cut to maxLineLength. It never fails.
 func (l *buildLog) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

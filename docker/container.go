@@ -47,6 +47,9 @@ func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine,
 	return m, toTargetError("create the machine", spec, err)
 }
 
+// create returns the machine of spec if its container exists. Otherwise it prepares the image and the volumes, and
+// creates and starts the container. If the engine cannot open a host port that may change, it removes the container and
+// tries again with another port.
 func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: spec.Key}
 
@@ -580,8 +583,8 @@ func (h *Handler) startMachine(
 	return err
 }
 
-// Observe implements target.Handler (TG-110). If the engine does not answer, the machine is Unknown with an error,
-// never Absent (TG-112).
+// Observe inspects the container of a machine and returns its state, which is Absent if there is no container (TG-110).
+// If the engine does not answer, the machine is Unknown with an error, never Absent (TG-112).
 func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	cfg, _ := h.parseSettings(spec.Properties) // only the endpoint and the network are needed
 	e, err := h.engineAt(ctx, cfg.endpoint)
@@ -608,6 +611,8 @@ func (h *Handler) Advance(
 	return done, 50 * time.Millisecond, toTargetError("advance the machine", spec, err)
 }
 
+// advance reports whether the container of a machine is running or paused. If the container is new or has exited,
+// advance starts it and returns false.
 func (h *Handler) advance(ctx context.Context, spec target.Spec) (bool, error) {
 	cfg, _ := h.parseSettings(spec.Properties) // they were validated at creation
 	e, err := h.engineAt(ctx, cfg.endpoint)
@@ -636,6 +641,8 @@ func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	return toTargetError("destroy the machine", spec, h.destroy(ctx, cfg, spec.Key))
 }
 
+// destroy saves the data that the next machine needs, and removes the container of a machine and its user data file. It
+// succeeds if they do not exist.
 func (h *Handler) destroy(ctx context.Context, cfg machineSettings, k target.Key) error {
 	e, err := h.engineAt(ctx, cfg.endpoint)
 	if err != nil {

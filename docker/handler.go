@@ -134,7 +134,7 @@ func (h *Handler) engineAt(ctx context.Context, endpoint string) (*Engine, error
 	return e, err
 }
 
-// Describe implements target.Handler (TG-110).
+// Describe returns the name of the handler and the properties that it reads (TG-110).
 func (h *Handler) Describe() target.Description {
 	about, _ := targetkeys.Find(Name)
 	d := target.Description{

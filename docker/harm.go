@@ -55,7 +55,8 @@ func (h *Handler) Harm(ctx context.Context, spec target.Spec, kind target.FaultK
 	}))
 }
 
-// KillService implements target.ServiceKiller.
+// KillService runs a command in the container of a machine that kills the service of the instance at path. It returns
+// target.ErrNoService if that command fails, as it does when no service runs.
 func (h *Handler) KillService(ctx context.Context, spec target.Spec, path string) error {
 	return h.withContainer(ctx, spec, func(c machineContainer, _ machineSettings) error {
 		command := target.KillServiceCommand(agentData, path)

@@ -214,6 +214,8 @@ func (a *aptReader) Write(p []byte) (int, error) {
 	}
 }
 
+// parseLine handles one line of apt's output. It reports the download size and the progress, in steps of 5%, and
+// appends errors and warnings to a.problems.
 func (a *aptReader) parseLine(line string) {
 	kind, rest, _ := strings.Cut(line, ":")
 	switch kind {

@@ -55,6 +55,9 @@ func (e *Engine) RunSidecar(ctx context.Context, o SidecarOptions) (*Sidecar, er
 	return s, nil
 }
 
+// runSidecar starts the container of a sidecar, and first creates the container and the network of the deployment if
+// they are missing. It replaces a container that has another version of the program or has never run. It fails if a
+// container with that name does not belong to the deployment.
 func (e *Engine) runSidecar(ctx context.Context, name string, o SidecarOptions) (*Sidecar, error) {
 	file, err := agentPath(o.Program[0])
 	if err != nil {

@@ -29,7 +29,8 @@ type stage struct {
 	image   string
 }
 
-// CanStage implements target.BackupHandler.
+// CanStage reports whether the engine has the current ServerImage, so that OpenStage does not have to build it. It
+// returns false if the engine cannot be reached.
 func (h *Handler) CanStage(ctx context.Context) bool {
 	e, err := h.engineAt(ctx, "")
 	if err != nil {

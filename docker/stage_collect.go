@@ -40,7 +40,8 @@ const (
 	archiveName = "all.tar"
 )
 
-// NamedVolumes implements target.BackupHandler.
+// NamedVolumes returns the volumes that exist on the engine for an application. Only the domain and the application of
+// the key are used.
 func (h *Handler) NamedVolumes(ctx context.Context, app target.Key) (list []target.NamedVolume, err error) {
 	e, err := h.engineAt(ctx, "")
 	if err != nil {

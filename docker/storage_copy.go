@@ -39,7 +39,8 @@ func copyImageTag(volume string) string {
 
 var _ target.VolumeCopier = (*Handler)(nil)
 
-// CopyVolume implements target.VolumeCopier.
+// CopyVolume creates the volume w.Name of a machine with the content of w.Former, and records the source in a label. It
+// fails if the machine has no volume with that name.
 func (h *Handler) CopyVolume(ctx context.Context, spec target.Spec, w target.WantedVolume) error {
 	cfg, _ := h.parseSettings(spec.Properties) // Check reports errors
 	e, err := h.engineAt(ctx, cfg.endpoint)

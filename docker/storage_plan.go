@@ -115,6 +115,9 @@ func (e *Engine) loadInventory(ctx context.Context, machine target.Key, owner Ow
 	return newInventory(machine, owner, volumes.Items, containers.Items), nil
 }
 
+// newInventory returns the inventory for a machine. It leaves out the volumes whose copy is unfinished, the containers
+// of the machine's own deployment, and helper containers. It reads the file system to resolve the path of the owner's
+// project.
 func newInventory(machine target.Key, owner Owner, volumes []volume.Volume, containers []container.Summary) inventory {
 	inv := inventory{machine: machine, owner: owner, volumes: map[string]volume.Volume{}}
 	if owner.Source != "" {

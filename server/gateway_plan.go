@@ -129,9 +129,9 @@ func (g *Gateway) handleRehearsal(ctx context.Context, q api.RehearsalQuery) (ap
 	return askManager(ctx, f, api.GetRehearsal, q, nil)
 }
 
-// approveRestart returns an error unless the user has seen and approved the plan for which the manager is replaced. The
-// approval is needed in advance, because a new manager acts on its targets without a plan, and stores them. If the plan
-// is approved, the uploaded files are installed as the application's folder.
+// approveRestart computes the plan for which the manager is replaced, and returns an error unless the user has seen and
+// approved that plan. The approval is needed in advance, because a new manager uses and stores its targets without a
+// plan. If the plan is approved and is not a rollback, the uploaded files are installed as the application's folder.
 func (g *Gateway) approveRestart(ctx context.Context, l launchConfig) error {
 	if l.Approval == (api.Approval{}) {
 		return api.ErrRestart

@@ -45,6 +45,8 @@ func (s session) loadInventory(ctx context.Context) (inventory, error) {
 	return newInventory(nodes.Items, services.Items, tasks, records), cmp.Or(nodesErr, servicesErr, tasksErr, err)
 }
 
+// newInventory returns the inventory of a swarm, with the nodes sorted by name. The resources and ports that the
+// services use are already reserved on the nodes.
 func newInventory(
 	nodes []swarm.Node, services []swarm.Service, tasks []swarm.Task, records map[string]swarm.Config,
 ) inventory {

@@ -64,6 +64,8 @@ func (s settings) agentMount(readOnly bool) mount.Mount {
 	}
 }
 
+// installerSpec returns the spec of the global service that installs the agent in a volume on each Linux node that fits
+// the constraints. Its tasks sleep afterwards, and keep the volume mounted.
 func (s settings) installerSpec() swarm.ServiceSpec {
 	i, labels := s.Program.Installer, s.sharedLabels()
 	labels[labelInstaller] = "true"

@@ -32,6 +32,8 @@ func (g *Grid) row(y int) uv.Line {
 	return g.lines[at][g.clip.X : g.clip.X+g.clip.W]
 }
 
+// renderRow writes the text of a row to b, without trailing blanks, and with an escape sequence wherever the style
+// changes. It resets the style at the end.
 func renderRow(b *strings.Builder, row uv.Line) {
 	var pen Style
 	for i := range row[:trimmedLength(row)] {

@@ -155,6 +155,8 @@ func (c *channel) close() {
 	})
 }
 
+// Read blocks until the channel has data, and acknowledges each chunk to the peer. It returns io.EOF when the channel
+// is closed, and errConnectionLost when the connection has ended and all received data have been read.
 func (c *channel) Read(p []byte) (int, error) {
 	for len(c.unread) == 0 {
 		more := false

@@ -161,6 +161,8 @@ func matchPart(part, element string) bool {
 	return ok
 }
 
+// matches reports whether the pattern matches a slash-separated path, which must be below p.base. A pattern that is not
+// anchored is only compared with the last element of the path.
 func (p pattern) matches(name string, isFolder bool) bool {
 	name, below := strings.CutPrefix(name, p.base)
 	if !below || (p.foldersOnly && !isFolder) {

@@ -184,6 +184,7 @@ type textField struct {
 // These caches have a reflect.Type as key.
 var fieldsByType, hasTextsByType sync.Map
 
+// textFields returns the fields of a struct type that are encoded as JSON and can contain a Text. It caches the result.
 func textFields(t reflect.Type) []textField {
 	if known, found := fieldsByType.Load(t); found {
 		return known.([]textField)
@@ -214,6 +215,8 @@ func hasTexts(t reflect.Type) bool {
 	return known.(bool)
 }
 
+// reachesText reports whether t is Text, or contains it through fields, elements or pointers. It adds the visited types
+// to seen, and returns false for a type that is already there.
 func reachesText(t reflect.Type, seen map[reflect.Type]bool) bool {
 	if seen[t] {
 		return false

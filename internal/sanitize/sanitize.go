@@ -48,6 +48,9 @@ type screenLine struct {
 	colored     bool // a colour is set
 }
 
+// sanitizeLine returns the text that a terminal would show for one line, after carriage returns and backspaces have
+// taken effect. It removes control characters and escape sequences, but keeps colors if keepColors is true, and then
+// resets them at the end.
 func sanitizeLine(text string, keepColors bool) string {
 	var s screenLine
 	parser := ansi.NewParser()

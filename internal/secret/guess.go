@@ -20,8 +20,9 @@ var (
 		`[?&;]([\w-]*(key|signature)|sig|auth|pass)=`)
 )
 
-// IsLikely reports whether a variable seems to contain a secret. It looks at the name, and for a password or a long
-// random word in the value.
+// IsLikely reports whether a variable seems to contain a secret. That is the case if its name suggests one, or if its
+// value is a URL with a user, contains a setting such as password=, or has a word of at least 20 characters with a
+// digit. The values "", "true" and "false" are never secrets.
 func IsLikely(name, value string) bool {
 	if value == "" || strings.EqualFold(value, "true") || strings.EqualFold(value, "false") {
 		return false

@@ -80,6 +80,9 @@ func References(text string) []Reference {
 	return list
 }
 
+// resolveReference returns the value that a reference stands for. Depending on kind, it reads an environment variable
+// or a file, runs name as a shell command, decrypts name, or calls getSecret. getSecret is nil if no stored secrets are
+// available.
 func resolveReference(kind, name string, getSecret func(string) (string, error)) (string, error) {
 	switch kind {
 	case Variable:

@@ -189,6 +189,8 @@ func (s Store) AllowLines(folder string, lines []string, now time.Time) error {
 	return nil
 }
 
+// readRecord reads the record in the JSON file at the path name. It fails if the file is missing, is invalid, or has a
+// newer format.
 func readRecord(name string) (Record, error) {
 	var r Record
 	text, err := os.ReadFile(name)

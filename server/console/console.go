@@ -32,6 +32,8 @@ var mediaTypes = map[string]string{
 // deployments.
 func Handler() http.Handler { return http.HandlerFunc(serveAsset) }
 
+// serveAsset answers a GET or HEAD request with a static file of the console, which is index.html for "/". Browsers
+// must revalidate their cached copy by its ETag.
 func serveAsset(w http.ResponseWriter, req *http.Request) {
 	name := req.URL.Path
 	if name == "/" {

@@ -61,6 +61,8 @@ func (p presenter) instanceRows(app api.App) []api.InstanceRow {
 	return rows
 }
 
+// instanceRow returns the translated table row of an instance. Since is zero if the state is unknown, and for an
+// unreachable instance it is the time at which it became unreachable.
 func (p presenter) instanceRow(now *explain.Present, s manager.Status) api.InstanceRow {
 	sum := now.Summary(s)
 	row := api.InstanceRow{

@@ -101,6 +101,8 @@ func (p presenter) failureBadges(r manager.Result) []api.Badge {
 	return nil
 }
 
+// probeCard returns the translated card of a probe, with its value, the time of its last check and a chart of its
+// history. The card has a badge if the check fails or its event holds.
 func (p presenter) probeCard(s manager.ProbeStatus) api.Card {
 	card := api.Card{Title: sanitize.Plain(s.Component + " " + s.Name()), Lines: p.translateAll(s.NotesWords()...)}
 	card.Facts = nonEmptyFacts(p.fact("Value", s.Value()), p.timeFact("Last check", s.At))

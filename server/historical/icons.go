@@ -89,6 +89,8 @@ func iconPath(file, owner string) string {
 	return "/" + owner + "/" + filepath.Base(file)
 }
 
+// readIcon answers with the icon file of the application or template that the URL names, or returns notFound if it has
+// no icon.
 func readIcon(c *call) error {
 	o, err := c.findAppOrTemplate(c.req.PathValue("name"), c.req.PathValue("qualifier"))
 	var name string
@@ -118,6 +120,8 @@ func readIcon(c *call) error {
 	return nil
 }
 
+// uploadIcon stores the uploaded image as the icon of the application or template that the query names. It audits the
+// change and publishes an event. Only the extension of the file name is validated, not the content.
 func uploadIcon(c *call) error {
 	var image bytes.Buffer
 	name, err := c.copyFilePart(&image, maxBodySize)

@@ -26,6 +26,8 @@ func (r route) pattern() string {
 
 func allRoutes() []route { return append(applicationRoutes(), otherRoutes()...) }
 
+// applicationRoutes returns the routes below /applications and /app, which manage templates, applications and their
+// instances.
 func applicationRoutes() []route {
 	return []route{
 		{"POST /applications/templates", api.Author, uploadTemplate, notStored},
@@ -63,6 +65,8 @@ func applicationRoutes() []route {
 	}
 }
 
+// otherRoutes returns the routes for logins, targets, preferences, scheduled jobs, the history of commands,
+// diagnostics, icons and notifications.
 func otherRoutes() []route {
 	return []route{
 		{"POST /auth/e", api.Anyone, login, noSessions},

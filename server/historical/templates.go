@@ -47,6 +47,8 @@ type templateJSON struct {
 	Tags         []string `json:"tags"`
 }
 
+// toTemplateJSON returns a template as the historical API shows it, with its icon and the names of the applications
+// that use it. Tags that are stored in s replace the tags of the descriptor.
 func (h *handler) toTemplateJSON(t *template.Template, s settings) templateJSON {
 	d := t.App.Descriptor
 	tags, replaced := s.Tags[t.String()]
@@ -184,6 +186,8 @@ func loadError(err error, language diag.Language) error {
 	return badArchive.wrap(err)
 }
 
+// deleteTemplate deletes the template that the URL names, even if it is damaged, together with its stored tags and its
+// icon. The deletion is audited, and continues if the client disconnects.
 func deleteTemplate(c *call) error {
 	c.changeMu.Lock()
 	defer c.changeMu.Unlock()

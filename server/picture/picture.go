@@ -107,6 +107,8 @@ func toAPILayout(p *diagram.Picture) api.Layout {
 	return l
 }
 
+// toAPIWire converts a wire of a diagram into its API form. Dashed lines become optional segments, and the direction of
+// each end becomes an angle in degrees.
 func toAPIWire(w diagram.Wire) api.Wire {
 	out := api.Wire{Prefixes: w.Labels}
 	for _, l := range w.Lines {

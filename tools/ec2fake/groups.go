@@ -66,6 +66,8 @@ type createSecurityGroupRequest struct {
 	DryRun                        bool
 }
 
+// createSecurityGroup adds a security group without rules to the requested VPC, or else to the default VPC. It refuses
+// an unknown VPC, an invalid name or description, and a duplicate name.
 func (a *account) createSecurityGroup(in createSecurityGroupRequest) (object, error) {
 	vpc := cmp.Or(in.VpcID, defaultVPC)
 	switch {

@@ -339,6 +339,8 @@ func (a *account) terminateInstances(in instanceIDsRequest) (object, error) {
 	})
 }
 
+// startInstances starts the stopped instances of a request, each with a new public address. It leaves pending and
+// running instances unchanged, and fails for any other state.
 func (a *account) startInstances(in instanceIDsRequest) (object, error) {
 	return a.changeInstances("StartingInstances", in, func(i *instance, state string) error {
 		switch state {

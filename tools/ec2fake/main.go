@@ -21,6 +21,7 @@ func main() {
 	}
 }
 
+// run parses the flags, prints the URL of the fake service, and serves it until the standard input is closed.
 func run() error {
 	listenAddress := flag.String("listen", "127.0.0.1:0", "the `address` of the service")
 	command := flag.String("machine",

@@ -141,6 +141,8 @@ type describeSubnetsRequest struct {
 	SubnetIDs []string
 }
 
+// describeSubnets returns the subnets that match the IDs and the filters of a request. It fails for an unknown ID, and
+// ignores the filters if a.Unfiltered is set.
 func (a *account) describeSubnets(in describeSubnetsRequest) (object, error) {
 	for _, id := range in.SubnetIDs {
 		if _, err := a.findSubnet(id); err != nil {
@@ -168,6 +170,8 @@ func (a *account) describeSubnets(in describeSubnetsRequest) (object, error) {
 	return object{"Subnets": all}, nil
 }
 
+// describeRouteTables returns the route tables of the account's VPCs that match the filters of a request. It ignores
+// the filters if a.Unfiltered is set.
 func (a *account) describeRouteTables(in listRequest) (object, error) {
 	var all []object
 	for n, t := range routeTables {

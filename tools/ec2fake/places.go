@@ -112,6 +112,8 @@ type describeInstanceTypesRequest struct {
 	InstanceTypes []string
 }
 
+// describeInstanceTypes returns one page of the instance types that match the names and the filters of a request. It
+// fails for an unknown name.
 func (a *account) describeInstanceTypes(in describeInstanceTypesRequest) (object, error) {
 	for _, name := range in.InstanceTypes {
 		if _, known := instanceTypes[name]; !known {
@@ -145,6 +147,8 @@ type describeImagesRequest struct {
 	ImageIDs, Owners []string
 }
 
+// describeImages returns the images that match the IDs, the owners and the filters of a request. It fails for an
+// unknown ID, and ignores the owners and the filters if a.Unfiltered is set.
 func (a *account) describeImages(in describeImagesRequest) (object, error) {
 	for _, id := range in.ImageIDs {
 		if _, err := findImage(id); err != nil {

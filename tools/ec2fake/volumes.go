@@ -136,6 +136,8 @@ type describeVolumesRequest struct {
 	VolumeIDs []string
 }
 
+// describeVolumes returns one page of the volumes that match the IDs and the filters of a request, and fails for an
+// unknown ID. The list may omit recent volumes, see nextListFilter.
 func (a *account) describeVolumes(in describeVolumesRequest) (object, error) {
 	for _, id := range in.VolumeIDs {
 		if _, err := a.findVolume(id); err != nil {
@@ -186,6 +188,8 @@ func (a *account) findVolume(id string) (*volume, error) {
 
 type attachVolumeRequest struct{ VolumeID, InstanceID, Device string }
 
+// attachVolume attaches an available volume to a running or stopped instance in the same zone. It refuses a device name
+// that is in use.
 func (a *account) attachVolume(in attachVolumeRequest) (object, error) {
 	v, err := a.findVolume(in.VolumeID)
 	if err != nil {
@@ -288,6 +292,8 @@ func (a *account) elasticIPOf(i *instance) string {
 	return ""
 }
 
+// describeAddresses returns the elastic addresses that a request names, with their instances, and fails for an unknown
+// address. Unlike EC2, it returns nothing if the request names none.
 func (a *account) describeAddresses(in struct {
 	listRequest
 	PublicIPs []string
@@ -313,6 +319,8 @@ func (a *account) describeAddresses(in struct {
 	return object{"Addresses": all}, nil
 }
 
+// associateAddress binds an elastic address to a running instance. It takes the address from another instance only if
+// the request allows reassociation.
 func (a *account) associateAddress(in struct {
 	AllocationID, InstanceID string
 	AllowReassociation       bool

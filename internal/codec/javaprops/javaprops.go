@@ -19,8 +19,10 @@ type Entry struct {
 }
 
 // Decode returns the properties of a text in order. A key may occur twice, and trailing blanks are part of a value. The
-// error reports the first invalid escape sequence without quoting it, because it may be part of a password. Invalid
-// sequences are kept as they are written, so the properties are complete even with an error.
+// error reports the first invalid escape sequence without quoting it, because it may be part of a password.
+//
+// All properties are returned even with an error. A \u without four hexadecimal digits is kept as it is written, and a
+// lone surrogate becomes U+FFFD.
 func Decode(text string) (entries []Entry, err error) {
 	r := reader{text: strings.TrimPrefix(text, "\uFEFF"), line: 1}
 	for r.pos < len(r.text) {

@@ -206,6 +206,8 @@ func (c *Coder) beginField(name string, n Need, empty bool) bool {
 	return true
 }
 
+// writeString appends s as a JSON string, after a comma if one is needed. It records an error for NUL and for invalid
+// UTF-8, unless the rules are lenient. In that case invalid UTF-8 becomes U+FFFD.
 func (c *Coder) writeString(s string) {
 	c.writeComma()
 
@@ -236,6 +238,8 @@ func (c *Coder) writeString(s string) {
 	}
 }
 
+// writeEscaped appends the escape sequence for a quote, a backslash or a control character. It records an error for
+// NUL, unless the rules are lenient.
 func (c *Coder) writeEscaped(b byte) {
 	switch b {
 	case '"', '\\':

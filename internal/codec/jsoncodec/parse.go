@@ -90,6 +90,7 @@ func (p *parser) accept(c byte) bool {
 
 var errUnexpectedEnd = errors.New("the text ends in the middle of a value")
 
+// parseValue skips white space, and consumes and returns the next JSON value.
 func (p *parser) parseValue() (value, error) {
 	p.skipSpace()
 
@@ -141,6 +142,7 @@ func (p *parser) parseNested(open byte) (v value, err error) {
 	return v, err
 }
 
+// parseArray consumes the rest of an array whose opening bracket has been read, and returns the array.
 func (p *parser) parseArray() (value, error) {
 	v := value{kind: kindArray}
 	first := len(p.items)
@@ -169,6 +171,8 @@ func (p *parser) parseArray() (value, error) {
 	}
 }
 
+// parseObject consumes the rest of an object whose opening brace has been read, and returns the object with its keys in
+// their written order. A duplicate key is an error.
 func (p *parser) parseObject() (value, error) {
 	v := value{kind: kindObject}
 	first := len(p.items)
@@ -250,6 +254,8 @@ func checkUniqueKey(keys []string, seen map[string]bool, key string) (map[string
 	return seen, nil
 }
 
+// parseNumber consumes a number and returns it as text. It fails if the number is not valid JSON, or is too large for a
+// float64.
 func (p *parser) parseNumber() (value, error) {
 	from := p.pos
 
@@ -350,6 +356,7 @@ func (p *parser) parseEscapedString(from int) (string, error) {
 	return "", errUnexpectedEnd
 }
 
+// parseEscape consumes the escape sequence after a backslash, and returns the character that it stands for.
 func (p *parser) parseEscape() (rune, error) {
 	if p.pos >= len(p.src) {
 		return 0, errUnexpectedEnd
@@ -377,6 +384,8 @@ func (p *parser) parseEscape() (rune, error) {
 	return 0, fmt.Errorf("invalid escape \\%c", c)
 }
 
+// parseUnicodeEscape consumes the four digits after \u, and a second escape sequence if the two form a surrogate pair.
+// It returns the character, or an error for a lone surrogate.
 func (p *parser) parseUnicodeEscape() (rune, error) {
 	r, err := p.parseHex4()
 	if err != nil || !utf16.IsSurrogate(r) {

@@ -125,6 +125,8 @@ var azureClassicKeys = [][2]string{
 const azureReservedUsers = `1 123 a actuser adm admin admin1 admin2 administrator aspnet backup console david guest john
 	owner root server sql support support_388945a0 sys test test1 test2 test3 user user1 user2 user3 user4 user5`
 
+// checkAzure records the problems of an Azure target in c: missing credentials, a network without outbound access, a
+// reserved user name, a malformed image, a system disk that is too large, keys of the classic API, and invalid volumes.
 func checkAzure(c *checker) {
 	const credentials, network, public = "azure.credentials", "azure.network", "azure.public.ip"
 	if !c.hasValue(credentials) {

@@ -148,6 +148,8 @@ func EBSLimits(kind string) (minimum, maximum int) {
 	return 1, 65536
 }
 
+// checkEC2 records the problems of an EC2 target in c: a missing region, missing credentials, invalid volume names, and
+// volumes that conflict in their device or their source.
 func checkEC2(c *checker) {
 	const endpoint, profile, list = "ec2.endpoint", "ec2.profile", "ec2.use-block-storage"
 	if c.hasValue(endpoint) && EC2Region(c.value(endpoint)) == "" {

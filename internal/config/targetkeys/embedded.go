@@ -133,6 +133,8 @@ var publicKeyPattern = regexp.MustCompile(`^[a-z0-9@.-]+ AAAA[A-Za-z0-9+/=]{64,}
 // addressOrNamePattern matches IP addresses and host names without a port.
 var addressOrNamePattern = regexp.MustCompile(`^(\w[\w.-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*)$`)
 
+// checkEmbedded records the problems of a target of SSH hosts in c: malformed hosts, routes, addresses and host keys,
+// and embedded.install = false. Labels and host names that fit no host are only recorded as doubtful.
 func checkEmbedded(c *checker) {
 	const list, labels, install = "embedded.ip", "embedded.labels", "embedded.install"
 	hosts, err := ParseHosts(c.value(list))

@@ -96,6 +96,8 @@ func lazyPattern(pattern string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^` + pattern + `$`) })
 }
 
+// checkKubernetes records the problems of a Kubernetes target in c: the problems that checkCluster finds, a relative
+// kubeconfig path, and a malformed server URL, object name, label, node selector or amount of memory.
 func checkKubernetes(c *checker) {
 	checkCluster(c)
 	c.checkHTTPURL("kubernetes.server")

@@ -117,6 +117,8 @@ var openStack = Handler{
 	},
 }
 
+// checkOpenStack records the problems of an OpenStack target in c: missing keys for the login, the security group, the
+// key pair or the address pool, malformed addresses, and volumes that share a name or a device.
 func checkOpenStack(c *checker) {
 	const cloud, address, credential = "openstack.cloud", "openstack.keystone-url", "openstack.credential-id"
 	if !c.hasValue(cloud) {

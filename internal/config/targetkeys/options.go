@@ -122,6 +122,8 @@ func parsePairs(text string) (any, error) {
 	return pairs, nil
 }
 
+// parseTmpfs parses a comma-separated list of FOLDER[:OPTIONS] into a map[string]string from each folder to its mount
+// options. An item that does not begin with a slash is another option of the previous folder.
 func parseTmpfs(text string) (any, error) {
 	folders := map[string]string{}
 	last := ""

@@ -55,6 +55,8 @@ var swarm = Handler{
 	}, Cluster),
 }
 
+// checkSwarm records the problems of a Swarm target in c: the problems that checkCluster finds, a malformed engine
+// address, constraint or subnet, an incomplete registry login, and a device that all volumes would share.
 func checkSwarm(c *checker) {
 	checkCluster(c)
 

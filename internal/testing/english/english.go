@@ -53,9 +53,10 @@ var (
 		`\binstance of\b`, `\bexpect /\S+ [a-z ]+`,
 		`\b(at (least|most) \d\S* [A-Z]|((surge|roll) \S+|[A-Z]\w*) by \d)\S*`, // lines of a rollout file
 		`\b(never (old|new)|canary|watch) [A-Z]\w* (with|at|for)[^#]*`,
-		`^\+?(wait until|if exists|deploy and start all|(undeploy|delete) all|create \w+ as) [^#]*`, // of a command
-		`^(\d+ )?[\w.-]+: [^#]*\S;( *#|$)`,                                                          // a property of a model
-		`^(\d+ )?((at|after) \d\S*[smh]|expect) [^#]*`,                                              // a line of a scenario
+		// a line of a command file
+		`^\+?(wait until|if exists|deploy and start all|(undeploy|delete) all|create \w+ as) [^#]*`,
+		`^(\d+ )?[\w.-]+: [^#]*\S;( *#|$)`,             // a property of a model
+		`^(\d+ )?((at|after) \d\S*[smh]|expect) [^#]*`, // a line of a scenario
 	}, "|"))
 	participlePattern = regexp.MustCompile(`^[a-z]{3,}(ed|ing|ly)$`)
 )

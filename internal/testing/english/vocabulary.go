@@ -34,6 +34,8 @@ var (
 	cachedVocabulary vocabulary
 )
 
+// loadVocabulary returns the vocabulary of the French catalogue, whose files it reads only once for each process. It
+// fails the test if they cannot be read.
 func loadVocabulary(t testing.TB) vocabulary {
 	t.Helper()
 
@@ -58,6 +60,9 @@ func loadVocabulary(t testing.TB) vocabulary {
 	return cachedVocabulary
 }
 
+// newVocabulary derives the vocabulary from a catalogue, in which each translation follows its original on a line that
+// begins with a tab. A word counts as English if it is more than eight times as frequent in the originals as in the
+// translations.
 func newVocabulary(catalogue string) vocabulary {
 	v := vocabulary{english: wordSet(""), french: wordSet(""), labels: wordSet(""), frenchPairs: map[[2]string]bool{}}
 

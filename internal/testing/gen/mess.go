@@ -26,6 +26,8 @@ func Mess(seed uint64, lines int) string {
 	return text
 }
 
+// writeLine writes one random line of a model file to b, which is often invalid, with a random indentation and line
+// ending.
 func writeLine(b *strings.Builder, r *rand.Rand) {
 	b.WriteString(pick(r, "", "", "\t", "\t\t", "  ", " \t"))
 
@@ -58,6 +60,7 @@ func messyHeader(r *rand.Rand) string {
 	return word + name + end
 }
 
+// messyProperty returns a random property of a model, with irregular spacing and often with a syntax error.
 func messyProperty(r *rand.Rand) string {
 	before := pick(r, "", "", "", "", "", "words ", "instance of ", "import ")
 

@@ -24,6 +24,8 @@ func Equal(t testing.TB, name string, got []byte) {
 	}
 }
 
+// compare returns an error that describes the difference if the file at path does not contain got. If update is true,
+// it writes got to the file instead.
 func compare(path string, got []byte, update bool) error {
 	if update {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {

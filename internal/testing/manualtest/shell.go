@@ -73,6 +73,9 @@ func (x *session) stepText(step Step) string {
 	return x.substituteExamples(strings.Join(step.Lines, "\n"))
 }
 
+// runStep performs one step of the manual: it appends text to a file, records a cd or an export for later commands,
+// waits for more output, or runs a command. A command that runs "until Ctrl-C" interrupts the previous such command,
+// and keeps running in the background.
 func (x *session) runStep(step Step) (err error) {
 	switch program, rest, _ := strings.Cut(step.Command, " "); {
 	case step.File != "":

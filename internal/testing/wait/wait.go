@@ -124,6 +124,9 @@ func Stop(err error) error { return finalError{err} }
 
 type finalError struct{ error }
 
+// wait blocks until matches accepts an event after the revision from, or until check, which may be nil, succeeds. It
+// returns the accepted event, if any, and the revision that it has reached. It fails the test after Limit, on an
+// unexpected event or a final error of check, and when the log ends.
 func (l *Log[E]) wait(
 	t testing.TB, from Revision, what string, matches func(E) bool, check func() error,
 ) (found E, at Revision) {

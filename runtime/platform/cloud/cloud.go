@@ -161,8 +161,10 @@ func (c *provider) Properties(m manager.Machine, agent []string) map[string]stri
 	return c.completeProperties(target.For(c.Target, m.Path, m.Component), m, agent)
 }
 
-// completeProperties returns the properties of the target p, completed with the keys that the model may set for the
-// machine and with the keys that do not depend on the user. It may modify p.
+// completeProperties returns the properties with which the machine m is created on the target p. For a container, it
+// discards p and returns the properties from the container provider. Otherwise it modifies p: it adds the keys that the
+// model may set for m, except for values that refer to secrets, then the description of m and the keys that do not
+// depend on the user.
 func (c *provider) completeProperties(p map[string]string, m manager.Machine, agent []string) map[string]string {
 	if c.delegateFor(p) == c.containers {
 		return c.containers.Properties(m, agent)

@@ -201,7 +201,8 @@ func (p *Provider) Targets() []map[string]string {
 	return []map[string]string{p.Properties(manager.Machine{}, nil)}
 }
 
-// Properties implements platform.Provider.
+// Properties returns the properties with which the container of a machine is created: the keys and variables that the
+// model may set, and the network, recipes and agent of the deployment. agent is the command that starts the agent.
 func (p *Provider) Properties(m manager.Machine, agent []string) map[string]string {
 	properties := platform.ModelKeys(m.Properties)
 	maps.DeleteFunc(properties, func(key, _ string) bool { return strings.HasPrefix(key, platform.VariablePrefix) })
@@ -242,7 +243,7 @@ func (p *Provider) Shell(ctx context.Context, m platform.Machine, t platform.Ter
 	return p.machines.Shell(ctx, target.Spec{Key: m.Key, ID: m.ID}, docker.Terminal(t), command...)
 }
 
-// Volumes implements platform.VolumeStore.
+// Volumes returns the volumes that the engine has for a deployment, or for all deployments if domain is empty.
 func (p *Provider) Volumes(ctx context.Context, domain string) (list []api.Volume, err error) {
 	err = withEngine(ctx, p.engines, func(e *docker.Engine) error {
 		all, err := e.Volumes(ctx, domain)
@@ -289,7 +290,8 @@ func (p *Provider) FollowLog(ctx context.Context, app string, st manager.Status,
 	}
 }
 
-// Facts implements platform.Observer.
+// Facts inspects the containers of the started machines, and returns their image, memory and ports by path. It omits
+// the machines that it cannot inspect.
 func (p *Provider) Facts(ctx context.Context, app string, machines []manager.Status) map[string]api.MachineFacts {
 	return platform.ReadFacts(machines, func(st manager.Status) api.MachineFacts {
 		if st.State != lifecycle.DeployedStarted || st.MachineID == "" {

@@ -9,7 +9,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// SearchFolders implements platform.VolumeSearcher.
+// SearchFolders returns what each of the given folders of a running machine contains, in the same order. It returns
+// platform.ErrCannotSearch if the agent of the machine is too old.
 func (p *Provider) SearchFolders(
 	ctx context.Context, machine target.Spec, folders []string,
 ) ([]platform.FolderContent, error) {

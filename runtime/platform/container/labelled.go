@@ -9,7 +9,8 @@ import (
 
 var _ platform.ApplicationFinder = (*Provider)(nil)
 
-// Applications implements platform.ApplicationFinder.
+// Applications returns the applications for which the user of the deployment has containers on the engine, according to
+// their labels.
 func (p *Provider) Applications(ctx context.Context) ([]platform.LabelledApplication, error) {
 	var list []platform.LabelledApplication
 

@@ -11,7 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// PlanPorts implements platform.PortPlanner.
+// PlanPorts chooses a host port for each fixed port that the machines of q publish. The plan has a refusal for each
+// port that cannot be assigned. The choices are not stored until the caller calls Keep on the plan.
 func (p *Provider) PlanPorts(ctx context.Context, q platform.PortQuery) (plan platform.PortPlan, err error) {
 	var requests []hostport.Request
 	for _, m := range q.Machines {

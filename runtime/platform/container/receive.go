@@ -16,7 +16,8 @@ var _ platform.ImageReceiver = (*Provider)(nil)
 // pushGracePeriod is how long an image stays without a release, because its push may still be sending other images.
 const pushGracePeriod = time.Hour
 
-// OfferImage implements platform.ImageReceiver.
+// OfferImage returns whether the engine lacks an image, and if so, the engine's CPU architecture and how many leading
+// layers it already has. If the engine has the image, OfferImage tags it so that it is kept for the deployment.
 func (p *Provider) OfferImage(ctx context.Context, q api.ImageOffer) (need api.ImageNeed, err error) {
 	err = withEngine(ctx, p.engines, func(e *docker.Engine) error {
 		exists, err := e.HoldImage(ctx, p.deployment.Domain, q.Image)
@@ -36,7 +37,9 @@ func (p *Provider) OfferImage(ctx context.Context, q api.ImageOffer) (need api.I
 	return need, err
 }
 
-// ReceiveImage implements platform.ImageReceiver.
+// ReceiveImage loads an uploaded image into the engine. Even if loading fails, it then removes the component images
+// that the deployment has held for longer than pushGracePeriod, except for the IDs in kept. A full disk is reported as
+// api.ErrRefused.
 func (p *Provider) ReceiveImage(ctx context.Context, q api.ImageContent, kept []string) error {
 	stream, err := transfer.Receive(q.Content, q.Shared)
 	if err != nil {

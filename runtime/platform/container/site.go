@@ -13,7 +13,8 @@ import (
 
 var _ ingress.Provider = (*Provider)(nil)
 
-// Site implements ingress.Provider.
+// Site returns the configuration of an application in the Caddy proxy of the engine. It does not contact the engine
+// yet.
 func (p *Provider) Site(app string) ingress.Site {
 	d := p.deployment
 	return caddy.Site{

@@ -128,6 +128,9 @@ func (m *Machines) startAgent(machine target.Machine, recipes string) error {
 	return nil
 }
 
+// agentConfig returns the configuration of an agent that runs inside the test. The agent runs real scripts only if
+// recipes is platform.Run and the options allow scripts, and otherwise simulates its recipes. A switch to another
+// broker updates a.data.
 func (m *Machines) agentConfig(a *agent, recipes string) agentd.Config {
 	beat, _ := time.ParseDuration(a.data.Agent["heartbeat"]) // zero is the default
 	c := agentd.Config{

@@ -176,6 +176,8 @@ func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine,
 	return m, classifyError("create the machine", spec, err)
 }
 
+// create returns the machine of spec if it exists. Otherwise it creates the resource group and only the first resource
+// of the machine, which is the public address or the network card, and returns the machine in the phase Creating.
 func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: spec.Key}
 

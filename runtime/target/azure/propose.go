@@ -48,6 +48,8 @@ func (p *proposer) addSetting(key, value, comment string) {
 	p.proposal.Settings = append(p.proposal.Settings, target.Setting{Key: key, Value: value, Comment: comment})
 }
 
+// askSubscription adds the question for the subscription, whose default is the default subscription of az. It adds the
+// settings for the chosen subscription, and creates the clients for the next questions.
 func (p *proposer) askSubscription(ctx context.Context) error {
 	q := p.addQuestion(target.TopicSubscription)
 
@@ -80,6 +82,8 @@ func (p *proposer) askSubscription(ctx context.Context) error {
 	return err
 }
 
+// askLocation adds the question and the setting for the region. The default is the location that az is configured with,
+// or else the location with the most resource groups. It fails if the subscription does not have the chosen region.
 func (p *proposer) askLocation(ctx context.Context) error {
 	q := p.addQuestion(target.TopicRegion)
 
@@ -135,6 +139,8 @@ func (p *proposer) usualLocation(ctx context.Context) string {
 	return usual
 }
 
+// askSize adds the question and the setting for the machine size, and stores the size in p.chosenSize. The default is
+// the first offered size with enough memory. It fails if the chosen size is missing or restricted.
 func (p *proposer) askSize(ctx context.Context) error {
 	q := p.addQuestion(target.TopicSize)
 

@@ -46,6 +46,8 @@ type quota struct {
 // started to count IPv6 addresses separately.
 const addressQuotaSuffix = "standardskupublicipaddresses"
 
+// listQuotas fetches the compute quotas of the subscription in the region, and also the network quotas if machines get
+// public addresses. After an error, it returns the quotas that it has read.
 func (az session) listQuotas(ctx context.Context) (list []quota, err error) {
 	add := func(key, name *string, limit, used int64) {
 		account := strings.ToLower(az.subscription + " " + regionName(az.location))

@@ -52,6 +52,8 @@ func (az session) readUserNetwork(ctx context.Context) (g userNetwork, err error
 	return g, nil
 }
 
+// readUserSubnet fetches the properties of the subnet that the target names in the user's own network. It fails if that
+// network is in another region or has no such subnet.
 func (az session) readUserSubnet(ctx context.Context) (*armnetwork.SubnetPropertiesFormat, error) {
 	var network armnetwork.VirtualNetwork
 	if err := az.get(ctx, stringOf(az.resolveID(typeNetwork, az.vnet)), networkVersion, &network); err != nil {

@@ -25,6 +25,7 @@ type size struct {
 	restricted   bool // the subscription cannot use it
 }
 
+// sizeOf converts a SKU of Azure into a machine size. Numbers that are missing or invalid become zero.
 func sizeOf(sku *armcompute.ResourceSKU) size {
 	has := map[string]string{}
 	for _, c := range sku.Capabilities {

@@ -20,6 +20,8 @@ type size struct {
 	cores, mib int
 }
 
+// listSizes fetches all pages of the instance types that match a request. A type that does not support arm64 counts as
+// amd64.
 func (c *session) listSizes(ctx context.Context, in *ec2.DescribeInstanceTypesInput) ([]size, error) {
 	var all []size
 	for pages := ec2.NewDescribeInstanceTypesPaginator(c.api, in); pages.HasMorePages(); {

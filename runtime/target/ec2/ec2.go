@@ -178,6 +178,8 @@ func keyFor(family, volume string) string { return strings.TrimSuffix(family, "<
 
 func isSnapshot(source string) bool { return strings.HasPrefix(source, "snap-") }
 
+// readVolumes returns the volumes that the properties list, and records invalid values in r. A volume without an
+// explicit size gets at least the minimum of its type, or the size 0 if it is created from a snapshot.
 func readVolumes(r *target.Reader) []volume {
 	var all []volume
 	sources := r.Family(keyVolume)

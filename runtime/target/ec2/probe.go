@@ -23,6 +23,8 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 	return c.classifyError(c.probe(ctx))
 }
 
+// probe returns an error if the image, the size, the key pair or a new volume is unusable, or if a dry run of the
+// launch fails. It creates nothing.
 func (c *session) probe(ctx context.Context) error {
 	image, err := c.describeImage(ctx)
 	if err != nil {

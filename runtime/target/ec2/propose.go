@@ -98,6 +98,8 @@ func listProfiles() (names []string) {
 	return slices.Compact(names)
 }
 
+// askProfile adds the question and the setting for the AWS profile, and logs in with that profile. It returns an error
+// with advice if the profile has no valid credentials, and nil if the user has yet to choose one.
 func (p *proposer) askProfile(ctx context.Context) error {
 	names := listProfiles()
 	fallback := "default"
@@ -139,6 +141,8 @@ func (p *proposer) askProfile(ctx context.Context) error {
 	}
 }
 
+// askRegion adds the question and the setting for the region, whose default is the region of the profile, and logs in
+// again for the chosen region. If the account may not list regions, it accepts any answer.
 func (p *proposer) askRegion(ctx context.Context) error {
 	home := p.account.Region
 	out, err := p.api.DescribeRegions(ctx, &ec2.DescribeRegionsInput{}, func(o *ec2.Options) {
@@ -167,6 +171,8 @@ func (p *proposer) askRegion(ctx context.Context) error {
 	return p.login(ctx)
 }
 
+// askSize adds the question and the setting for the instance type, and stores its CPU architecture in p.processor. The
+// default is the first type of usualFamilies with enough memory.
 func (p *proposer) askSize(ctx context.Context) error {
 	var patterns []string
 	for _, family := range usualFamilies {

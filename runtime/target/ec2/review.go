@@ -47,6 +47,8 @@ func (h *Handler) Review(ctx context.Context, s target.Spec) (target.Review, err
 	return r.Review, c.classifyError(err)
 }
 
+// reviewNetwork stores the firewall and the subnet of the machines in r, and adds findings about their security groups
+// and their outbound route. A missing permission to read route tables is only a warning.
 func (c *session) reviewNetwork(ctx context.Context, r *review) (err error) {
 	r.firewall, err = c.firewall()
 	if err != nil {

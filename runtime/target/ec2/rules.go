@@ -76,6 +76,8 @@ func hasPorts(r cloud.Rule) bool {
 	return slices.Contains([]string{"tcp", "udp", "icmp", "icmpv6"}, r.Protocol)
 }
 
+// permissionsOf converts firewall rules into EC2 permissions, one for each rule. The source of a rule is a security
+// group, a prefix list, or an IPv6 or IPv4 range.
 func permissionsOf(rules []cloud.Rule) []types.IpPermission {
 	var all []types.IpPermission
 	for _, r := range rules {

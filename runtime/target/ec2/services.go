@@ -81,6 +81,8 @@ func (c *session) callService(ctx context.Context, s service, operation string, 
 	})
 }
 
+// callServiceOnce sends one signed JSON request to an AWS service, without retries, and decodes the response into out.
+// For a status other than 200, it returns a smithy.GenericAPIError.
 func (c *session) callServiceOnce(ctx context.Context, s service, operation string, body []byte, out any) error {
 	address := strings.TrimSuffix(c.endpointOf(ctx, s), "/") + "/"
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(body))

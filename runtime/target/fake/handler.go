@@ -80,6 +80,9 @@ func (h *handler) Create(ctx context.Context, s target.Spec) (target.Machine, er
 	return got, nil
 }
 
+// create returns the machine with the key of s, and adds it if it does not exist. A new machine becomes visible and
+// runs after the delays of the script. It fails for an invalid spec, an exceeded quota, or a machine that is being
+// destroyed.
 func (h *handler) create(s target.Spec) (*machine, error) {
 	if err := h.checkProperties(s.Properties); err != nil {
 		return nil, err
@@ -209,6 +212,8 @@ func (h *handler) Destroy(ctx context.Context, s target.Spec) error {
 	}
 }
 
+// List returns the machines of a domain, or of all domains if domain is "". It omits the machines that are not visible
+// yet.
 func (h *handler) List(ctx context.Context, _ map[string]string, domain string) ([]target.Machine, error) {
 	var all []target.Machine
 	err := h.simulateCall(ctx, "list", target.Key{Domain: domain}, func() (string, error) {

@@ -76,6 +76,8 @@ func (b *blueprint) auxiliaryObjects() []kubeapi.Object {
 	return all
 }
 
+// compareStatefulSets returns how the actual StatefulSet has differs from want in its replicas, image, CPU, memory,
+// node selector, mounts and labels. It ignores resource amounts and labels that want does not set.
 func compareStatefulSets(want, has *kubeapi.StatefulSet) (d differences) {
 	if has.Spec.Replicas > 1 {
 		d.add("replicas", "1", fmt.Sprint(has.Spec.Replicas))

@@ -198,6 +198,8 @@ func isRefusal(err error) bool {
 	return ok && !e.Retry && (e.Class == target.Invalid || (e.Code != "" && e.Code != string(kubeapi.Unauthorized)))
 }
 
+// checkPermissions asks the cluster whether the client has the permissions of kubeapi.Rules, and returns an error that
+// names the missing permissions.
 func checkPermissions(ctx context.Context, c *kubeapi.Client) error {
 	denied, err := c.Denied(ctx, kubeapi.Rules())
 	if len(denied) == 0 {

@@ -152,6 +152,8 @@ func (b *blueprint) selector() map[string]string {
 	return map[string]string{target.LabelToken: b.spec.Key.Token()}
 }
 
+// statefulSet returns the StatefulSet of the machine, which has one replica and updates its pod only when the pod is
+// deleted. Pods that write the same volumes are kept on different nodes.
 func (b *blueprint) statefulSet() *kubeapi.StatefulSet {
 	// The template has no origin, because a new expiry must not make a new revision.
 	t := kubeapi.PodTemplate{Meta: b.metaFor("", target.Spec{Key: b.spec.Key}), Spec: b.podSpec()}
@@ -180,6 +182,8 @@ func (b *blueprint) statefulSet() *kubeapi.StatefulSet {
 	}}
 }
 
+// podSpec returns the spec of the machine's pod. Its one container runs as root without a service account token, and
+// mounts the Secret with the agent's settings and the volumes of the machine.
 func (b *blueprint) podSpec() kubeapi.PodSpec {
 	amounts := kubeapi.Quantities{}
 	if b.MilliCPU > 0 {

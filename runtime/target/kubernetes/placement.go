@@ -39,6 +39,8 @@ func (s *storage) lacksDriver(driver string) bool {
 	return driver != "" && s.drivers != nil && !slices.ContainsFunc(s.drivers, is)
 }
 
+// readStorage fetches the storage classes, the persistent volumes, smallest first, and the CSI drivers if a class
+// provisions volumes. A list that the user may not read stays nil.
 func readStorage(ctx context.Context, c *kubeapi.Client) (s *storage, err error) {
 	s = &storage{}
 	s.classes, err = listIfAllowed[kubeapi.StorageClass](ctx, c)

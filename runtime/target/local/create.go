@@ -39,6 +39,8 @@ func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, er
 	return m, classifyError("create the machine", s, err)
 }
 
+// create creates the folder of a machine if it is missing, starts the agent if it has never been started, and returns
+// the state of the machine. It returns an error that allows a retry while the machine is being destroyed.
 func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: s.Key}
 

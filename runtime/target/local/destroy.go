@@ -21,6 +21,8 @@ func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
 	return classifyError("destroy the machine", s, h.destroy(ctx, s))
 }
 
+// destroy stops all processes of a machine and removes its folder. If the folder is gone, it removes what an
+// interrupted creation or destruction has left.
 func (h *Handler) destroy(ctx context.Context, s target.Spec) error {
 	// only the folder is needed; a wrong property must not prevent the removal
 	config, _ := h.readSettings(s.Properties)

@@ -37,6 +37,9 @@ func (h *Handler) Advance(
 	return done, again, classifyError("advance the machine", s, err)
 }
 
+// advance reports whether the agent of a machine has run for its settle time, and otherwise returns how long to wait.
+// It records an agent that runs but is not in run.json yet. If no agent runs, it starts one, unless the pause between
+// restarts is not over or the limit of restarts is reached.
 func (h *Handler) advance(ctx context.Context, s target.Spec) (bool, time.Duration, error) {
 	config, _ := h.readSettings(s.Properties) // the settings are in the record of the machine
 	f := config.folder(s.Key)

@@ -135,6 +135,8 @@ func (p *project) addressUsages(ctx context.Context, s settings) ([]target.Usage
 	return nil, err
 }
 
+// computeUsages fetches the project's quotas of machines, cores and memory, each with the amount that one machine with
+// the settings s needs.
 func (p *project) computeUsages(ctx context.Context, s settings) ([]target.Usage, error) {
 	c, err := p.computeClient()
 	if err != nil {
@@ -163,6 +165,8 @@ func (p *project) computeUsages(ctx context.Context, s settings) ([]target.Usage
 	}, nil
 }
 
+// storageUsages fetches the project's quotas for the number and the total size of volumes, each with the amount that
+// one machine with the settings s needs. It returns nil if such a machine has no volumes.
 func (p *project) storageUsages(ctx context.Context, s settings) ([]target.Usage, error) {
 	number := len(s.volumes)
 	gb := s.bootVolume
@@ -326,6 +330,8 @@ func (h *Handler) Compare(ctx context.Context, spec target.Spec) ([]target.Diffe
 	return differences, classifyError("compare the machine", spec.Key.Scope, err)
 }
 
+// compare returns how the server of a machine differs from spec in its flavor, image, security groups, labels and
+// volumes, sorted by subject. It fails if the server does not exist.
 func (h *Handler) compare(ctx context.Context, spec target.Spec) (differences []target.Difference, err error) {
 	s, r := h.readSettings(spec.Properties)
 	if err := r.Err("compare the machine", spec.Key.Scope); err != nil {

@@ -21,6 +21,8 @@ func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine
 	return m, classifyError("look at the machine", spec.Key.Scope, err)
 }
 
+// observe returns the state of a machine, whose server it looks up by spec.ID first, and then by its labels. With an
+// error it returns the phase Absent, on which the caller must not rely.
 func (h *Handler) observe(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	absent := target.Machine{Key: spec.Key, Phase: target.Absent}
 
@@ -63,6 +65,9 @@ func (h *Handler) Advance(
 	return done, 0, classifyError("start the machine", spec.Key.Scope, err)
 }
 
+// advance takes the next step that a machine needs: it deletes a duplicate server, starts a stopped server, or provides
+// the floating address, the object storage containers and the volumes. done is true when nothing is left to do and seen
+// has the current address.
 func (h *Handler) advance(ctx context.Context, spec target.Spec, seen target.Machine) (done bool, err error) {
 	s, r := h.readSettings(spec.Properties)
 	if err := r.Err("start the machine", spec.Key.Scope); err != nil {
@@ -133,6 +138,8 @@ func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 	return classifyError("destroy the machine", spec.Key.Scope, h.destroy(ctx, spec))
 }
 
+// destroy requests the deletion of all servers of a machine, and does not wait for it. Before that, it removes the
+// machine's address from the firewall rules, and deletes its floating addresses and its own unattached volumes.
 func (h *Handler) destroy(ctx context.Context, spec target.Spec) error {
 	s, _ := h.readSettings(spec.Properties)
 	p, err := h.openProject(ctx, s.account)

@@ -230,6 +230,8 @@ func (p *project) checkPool(machine target.Key, l networkLayout) error {
 	return nil
 }
 
+// ensureSubnet creates an IPv4 subnet in a network and returns its ID. It does not look for an existing subnet, so the
+// caller must check that there is none.
 func (p *project) ensureSubnet(ctx context.Context, s settings, network, router resource) (id string, err error) {
 	c, err := p.networkClient()
 	if err != nil {

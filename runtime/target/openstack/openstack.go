@@ -151,6 +151,8 @@ func (h *Handler) readSettings(properties map[string]string) (settings, *target.
 // keyOf returns the key of a family for one volume.
 func keyOf(family, volume string) string { return strings.TrimSuffix(family, "<volume>") + volume }
 
+// readVolumes returns the volumes that the properties list, with defaults for missing keys, and records invalid values
+// in r.
 func readVolumes(r *target.Reader) []volume {
 	names := r.Family(keyVolumeName)
 	sizes := r.Family(keyVolumeSize)

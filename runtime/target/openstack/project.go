@@ -115,6 +115,8 @@ func accountKey(options gophercloud.AuthOptions, endpoint gophercloud.EndpointOp
 		sha256.Sum256(fmt.Appendf(nil, "%#v %#v %#v %t", options, endpoint, scope, anyCertificate)))
 }
 
+// login authenticates with Keystone, and returns the project with its ID, its regions and whether the account is an
+// administrator. If endpoint names no region, the project uses the first region. config may be nil.
 func (h *Handler) login(
 	ctx context.Context, options gophercloud.AuthOptions, endpoint gophercloud.EndpointOpts, config *tls.Config,
 ) (*project, error) {

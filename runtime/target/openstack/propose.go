@@ -98,6 +98,8 @@ func (p *proposer) askAccount(ctx context.Context) error {
 	return p.login(ctx)
 }
 
+// askRegion adds the question and the setting for the region, unless the cloud has no regions and the user has named
+// none. It logs in again if the user chooses another region than the current one, and fails for an unknown region.
 func (p *proposer) askRegion(ctx context.Context) error {
 	var choices []target.Choice
 	for _, name := range p.project.regions {
@@ -174,6 +176,9 @@ func (p *proposer) askFlavorAndImage(ctx context.Context) error {
 	return p.askImage(ctx, size, all, usualImage(size))
 }
 
+// askImage adds the question and the setting for the image, and offers the images with the CPU architecture of the
+// flavor size. usual is the default. If the image does not fit on the disk of the flavor, it also adds a setting for a
+// boot volume.
 func (p *proposer) askImage(ctx context.Context, size flavors.Flavor, all []images.Image, usual images.Image) error {
 	processor := processorOfFlavor(size)
 	all = slices.DeleteFunc(slices.Clone(all), func(i images.Image) bool { return processorOf(i) != processor })

@@ -55,6 +55,8 @@ func (r *reviewer) blockOnTargetError(err error) error {
 	return err
 }
 
+// review reads the networks, floating addresses, security groups and quotas of the project, and records in r what would
+// be created and what would block the machines. It changes nothing in the cloud.
 func (r *reviewer) review(ctx context.Context) (err error) {
 	p := r.project
 	s := r.settings

@@ -172,6 +172,9 @@ func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine,
 	return m, classifyError("create the machine", spec.Key.Scope, err)
 }
 
+// create returns the machine of spec if it has a server, and otherwise requests a new server. It returns errBusy if
+// this process is already creating the machine. If another server of the machine appears in the meantime, it deletes
+// its own server and also returns errBusy.
 func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: spec.Key}
 

@@ -34,6 +34,9 @@ func (p *project) attachVolumes(
 	return true, nil
 }
 
+// attachVolume takes the next step to attach a volume to a server: it creates the volume if none can be reused, deletes
+// a duplicate, or requests the attachment. ready is true once the volume is attached, so the caller must call it
+// repeatedly.
 func (p *project) attachVolume(
 	ctx context.Context, v volume, spec target.Spec, server servers.Server,
 ) (ready bool, err error) {

@@ -29,6 +29,8 @@ func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine,
 	return m, classifyError("create the machine", spec, err)
 }
 
+// create leases a host for a machine, or renews the lease if the agent has not been started, and returns the machine.
+// It does not start the agent. It first terminates the lost machines on hosts that are back.
 func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	none := target.Machine{Key: spec.Key}
 
@@ -236,6 +238,8 @@ func (h *Handler) Advance(
 	return done, again, classifyError("start the machine", spec, err)
 }
 
+// advance starts the agent on the host of a machine if it does not run, and restarts it if it announces an outdated
+// address. done is true if neither was needed and the host is leased. again is the time to wait for a started agent.
 func (h *Handler) advance(ctx context.Context, spec target.Spec) (done bool, again time.Duration, err error) {
 	s, r := h.readSettings(spec.Properties)
 	if err := r.Err("start the machine", spec.Key.Scope); err != nil {

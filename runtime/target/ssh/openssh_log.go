@@ -26,6 +26,8 @@ var (
 	invalidKey   = regexp.MustCompile(`(?m)^(Certificate invalid: .*|.* (marked as revoked|revoked by file .*))`)
 )
 
+// Write parses the complete lines of ssh's log, and records the fingerprint of the host key and the error messages.
+// When ssh has logged in, it closes l.entered and discards all further output. It never fails.
 func (l *sshLog) Write(p []byte) (int, error) {
 	for l.partialLine += string(p); !l.complete; {
 		line, rest, whole := strings.Cut(l.partialLine, "\n")

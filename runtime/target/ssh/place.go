@@ -114,6 +114,8 @@ type hostRequest struct {
 	data    dataLocation
 }
 
+// hostRequestFor returns the hosts that may serve the machine at the path scope, with the reason to report if none is
+// left. Hosts with fewer labels come first.
 func (s settings) hostRequestFor(scope string) hostRequest {
 	w := hostRequest{
 		scope:          scope,

@@ -119,6 +119,8 @@ func parseStateOf(on host, text string) (hostState, error) {
 	return st, err
 }
 
+// parseState parses the name=value lines that the script on a host prints, and ignores any output before outputMark. It
+// returns ErrHidden if the script has printed "hidden".
 func parseState(text string) (st hostState, err error) {
 	if _, own, marked := strings.Cut(text, outputMark); marked {
 		text = own

@@ -12,6 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
+// testComesUp checks that Converge brings a machine up and reports its ID and its progress, and that a second call
+// finds the same machine.
 func testComesUp(b *bench) {
 	s := b.spec("/vm", 1)
 	told := 0
@@ -43,6 +45,8 @@ func testComesUp(b *bench) {
 	b.assertNothingLeft()
 }
 
+// testCreatedTwice checks that repeated calls of Create with one key return the same machine, both before and after it
+// runs.
 func testCreatedTwice(b *bench) {
 	s := b.spec("/vm", 1)
 	ctx := b.ctx()
@@ -74,6 +78,8 @@ func testCreatedTwice(b *bench) {
 	b.assertNothingLeft()
 }
 
+// testConcurrentCreation checks that concurrent calls of Create on two handlers create only one machine. A call may
+// fail with an error that allows a retry.
 func testConcurrentCreation(b *bench) {
 	const callers = 8
 	s := b.spec("/vm", 1)
@@ -105,6 +111,8 @@ func testConcurrentCreation(b *bench) {
 	b.assertNothingLeft()
 }
 
+// testDestroyedTwice checks that Destroy succeeds for a machine that never existed or is already gone, and that a
+// destroyed machine is Absent.
 func testDestroyedTwice(b *bench) {
 	s := b.spec("/vm", 1)
 	ctx := b.ctx()
@@ -129,6 +137,8 @@ func testDestroyedTwice(b *bench) {
 	b.assertNothingLeft()
 }
 
+// testDestroyedWhileCreated checks that nothing is left when a machine is destroyed during or immediately after its
+// creation.
 func testDestroyedWhileCreated(b *bench) {
 	ctx := b.ctx()
 	for n := range 5 {
@@ -182,6 +192,8 @@ func testGenerations(b *bench) {
 	b.assertNothingLeft()
 }
 
+// testNestedMachines checks that a machine inside another one is a separate machine, or is refused as invalid if the
+// handler does not support nesting.
 func testNestedMachines(b *bench) {
 	outer := b.spec("/vm", 1)
 	inner := b.spec("/vm/docker", 1)
@@ -253,6 +265,7 @@ func testList(b *bench) {
 	b.assertNothingLeft()
 }
 
+// testRelabel checks that List returns the new expiry of a machine after Relabel.
 func testRelabel(b *bench) {
 	relabeler := b.New(b.T).(target.Relabeler)
 	s := b.spec("/vm", 1)
@@ -327,6 +340,8 @@ func testUnreachable(b *bench) {
 	b.assertNothingLeft()
 }
 
+// testCancelledCalls checks that, with a cancelled context, Observe returns either Running or Unknown for a running
+// machine, and Converge fails.
 func testCancelledCalls(b *bench) {
 	s := b.spec("/vm", 1)
 	s.ID = b.bringUp(s).ID
@@ -350,6 +365,8 @@ func testCancelledCalls(b *bench) {
 	b.assertNothingLeft()
 }
 
+// testErrorClasses checks, for each failure that the fixture can provoke, that Create returns an error of the matching
+// class.
 func testErrorClasses(b *bench) {
 	for _, class := range []target.Class{
 		target.Credentials, target.Quota, target.NotFound, target.Conflict,

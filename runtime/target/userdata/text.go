@@ -158,6 +158,7 @@ type parser struct {
 	errs []error
 }
 
+// parse converts p.keys into Data, and records the missing and invalid keys in p. An empty domain becomes "default".
 func (p *parser) parse() Data {
 	d := Data{
 		Domain: p.keys[keyDomain],

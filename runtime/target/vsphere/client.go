@@ -73,6 +73,8 @@ func (s *session) ensureClient(ctx context.Context, a account, dial cloud.Dial, 
 	return c, err
 }
 
+// login opens a session on a vSphere server, and returns a client that holds the session cookie. It does not verify the
+// server's certificate if a.anyCertificate is true.
 func login(ctx context.Context, a account, dial cloud.Dial) (*client, error) {
 	c := &client{http: cloud.Client(dial), url: a.url}
 	c.http.Jar, _ = cookiejar.New(nil) // it returns no error

@@ -199,6 +199,8 @@ func optionNode(name, key, value string) node {
 	return element(name, textNode("key", key), textNode("value", value).withType("xsd:string")).withType("OptionValue")
 }
 
+// cloneTemplate creates the virtual machine for a key as a full or linked clone of the template, and waits until the
+// clone is complete. The machine stays powered off.
 func (c *client) cloneTemplate(ctx context.Context, s settings, k target.Key, config node) error {
 	p, err := c.resolvePlacement(ctx, s)
 	if err != nil {

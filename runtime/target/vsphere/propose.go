@@ -108,6 +108,9 @@ func (p *proposer) addQuestion(topic target.Topic, key, usual string, choices []
 	return value
 }
 
+// run adds the questions and the settings for the data center, the cluster and the template, and stops early if no data
+// center is chosen. It also proposes the datastore of GOVC_DATASTORE, if the data center is govc's default or the only
+// one.
 func (p *proposer) run(ctx context.Context) error {
 	if err := p.checkVCenter(); err != nil {
 		return err
@@ -161,6 +164,8 @@ func pathOf(variable, folder string, choices []target.Choice) string {
 	return name
 }
 
+// askCluster adds the question and the setting for the cluster of a data center. It fails if there is nothing to choose
+// from, or if the answer names nothing that can run machines.
 func (p *proposer) askCluster(ctx context.Context, datacenter string) error {
 	folder, err := p.datacenterFolder(ctx, datacenter, "host")
 	if err != nil {
@@ -191,6 +196,8 @@ func (p *proposer) askCluster(ctx context.Context, datacenter string) error {
 	return err
 }
 
+// askTemplate adds the question and the setting for the template to clone. It only has a default if a Debian template
+// or exactly one template exists. If the chosen template has too little memory, it also adds a setting for the memory.
 func (p *proposer) askTemplate(ctx context.Context, datacenter string) error {
 	all, err := p.listCloneSources(ctx, datacenter, p.answers.Debian())
 	if err != nil {

@@ -61,6 +61,7 @@ func (n node) withType(xsi string) node {
 	return n
 }
 
+// write appends the node and its children to b as XML. It writes nothing for a node without a name.
 func (n node) write(b *bytes.Buffer) {
 	if n.name == "" {
 		return

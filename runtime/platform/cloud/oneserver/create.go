@@ -103,7 +103,7 @@ func (c *session) startMachine(ctx context.Context, progress func(i18n.Text)) er
 	}
 
 	running, err := target.Converge(ctx, c.cloud, spec, target.Up, target.Options{})
-	if err == nil && !complete { // of concurrent requests, the one that won has set the labels
+	if err == nil && !complete { // Among concurrent requests, the winner has set the labels.
 		err = retryTransient(ctx, target.MayRetry, func() error {
 			if err := c.findServer(ctx); err != nil || c.exists() {
 				return err

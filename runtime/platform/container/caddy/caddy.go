@@ -65,7 +65,8 @@ func listSites(ctx context.Context, p *docker.Proxy) (map[string]siteFile, error
 	return parseSites(lines)
 }
 
-// Review implements ingress.Site.
+// Review returns the reasons why Serve would fail: names that another site has, invalid settings, and ports of the
+// server that are in use. It changes nothing.
 func (s Site) Review(ctx context.Context, settings ingress.Settings) (refusals []i18n.Text, err error) {
 	p, err := s.Machines.Proxy(ctx)
 	if err != nil {
@@ -220,7 +221,8 @@ func (s Site) loadSite(ctx context.Context, p *docker.Proxy, f siteFile) error {
 	return nil
 }
 
-// Route implements ingress.Site.
+// Route writes the routes of the site in the proxy, so that new requests go to the ready servers. If ready is empty,
+// the previous servers stay and new connections are held for a limited time.
 func (s Site) Route(ctx context.Context, ready []upstream.Server) error {
 	p, err := s.Machines.Proxy(ctx)
 	if err != nil {
@@ -245,7 +247,8 @@ func (s Site) Route(ctx context.Context, ready []upstream.Server) error {
 	return err
 }
 
-// Drain implements ingress.Site.
+// Drain waits until the proxy has no TCP connection to server, but no longer than limit. Reaching the limit is not an
+// error.
 func (s Site) Drain(ctx context.Context, server netip.AddrPort, limit time.Duration) error {
 	p, err := s.Machines.Proxy(ctx)
 	if err == nil {

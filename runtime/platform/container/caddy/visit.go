@@ -129,7 +129,8 @@ func (s Site) awaitCertificates(ctx context.Context, p *docker.Proxy, f siteFile
 	}
 }
 
-// Visit implements ingress.Site.
+// Visit sends a GET request for url to the proxy on the loopback address, whatever the host name resolves to, and
+// returns the status code. It does not follow redirects.
 func (s Site) Visit(ctx context.Context, url string) (int, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {

@@ -19,6 +19,8 @@ func customData(vm *resource) ([]byte, error) {
 	return base64.StdEncoding.DecodeString(field[string](vm.body, "properties.osProfile.customData"))
 }
 
+// validateMachine returns a refusal if the custom data, user name, SSH keys, disks or hardware of a virtual machine are
+// invalid. It also adds the network cards and data disks of the machine to r.references.
 func (c *Cloud) validateMachine(r *resource) *refusal {
 	p := field[object](r.body, "properties")
 

@@ -27,6 +27,8 @@ type resourcePath struct {
 	rest              []string // what follows the name, or the subscription
 }
 
+// parseResourcePath splits a path such as /subscriptions/ID/resourceGroups/GROUP/providers/NAMESPACE/TYPE/NAME, whose
+// later parts may be missing. It returns zero values if nothing follows the subscription.
 func parseResourcePath(path string) (a resourcePath, subscription string) {
 	p := strings.Split(strings.Trim(path, "/"), "/")
 	if len(p) < 3 {

@@ -34,6 +34,8 @@ func (c *Cloud) subnetOf(card *resource) (network string, subnet any) {
 	return network, nil
 }
 
+// validateCard returns a refusal if the subnet of a network card does not exist. Otherwise it sets r.references to the
+// network, the public address and the security group of the card.
 func (c *Cloud) validateCard(r *resource) *refusal {
 	network, subnet := c.subnetOf(r)
 	if subnet == nil {
@@ -167,6 +169,8 @@ func inboundRules(group *resource) (list []securityRule) {
 		securityRule{priority: 65000, allows: true, protocol: "*", members: true, ports: [][2]int{{0, 65535}}})
 }
 
+// validateRules returns a refusal if an inbound rule of a security group has an invalid or duplicate priority, an
+// unknown protocol, no ports, or sources that overlap.
 func validateRules(group *resource) *refusal {
 	rules := inboundRules(group)
 	for i, r := range rules[:len(rules)-1] {

@@ -87,6 +87,8 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 	return 0, e
 }
 
+// dialWebSocket opens a WebSocket with the exec protocol for a request. Only the handshake is limited by
+// requestTimeout.
 func (c *Client) dialWebSocket(ctx context.Context, r request) (*websocket.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

@@ -39,6 +39,7 @@ func (suite Suite) runContract(top *testing.T) {
 	})
 }
 
+// fixture returns the fixture that runs the contract tests of handlers in the sandbox.
 func (s *sandbox) fixture(sources string) targettest.Fixture {
 	return targettest.Fixture{
 		New:        func(*testing.T) target.Handler { return markingHandler{s.handler()} },

@@ -30,6 +30,8 @@ func testExpiredToken(s *sandbox) {
 	s.assertEqual(s.objectKinds(), oneOfEach)
 }
 
+// testForbiddenVerb checks that the probe, the review, a creation and a command name the permissions that the role
+// lacks, and that the machine comes up once they are granted.
 func testForbiddenVerb(s *sandbox) {
 	h := s.handler()
 	m := s.spec("/vm", withPort, withVolume)
@@ -113,6 +115,8 @@ func testServerOutage(s *sandbox) {
 
 var revisionPattern = regexp.MustCompile(`"rv":\d+`)
 
+// testPagedLists checks that List returns all machines when the server sends pages of two, even if the token for the
+// next page has expired.
 func testPagedLists(s *sandbox) {
 	for _, scope := range []string{"/a", "/b", "/c", "/d", "/e"} {
 		_, err := s.handler().Create(s.Context(), s.spec(scope, "engine.constraint=node=none"))

@@ -46,6 +46,8 @@ func testOneWriter(s *sandbox) {
 	s.assertEqual(s.shell(second, "cat /data/file"), "kept\n")
 }
 
+// testDrift checks that Compare reports changes that others have made to the objects of a machine, and that labels and
+// the Service are repaired. A machine whose Secret is gone must be replaced.
 func testDrift(s *sandbox) {
 	m := s.spec("/vm", withPort, withVolume, "engine.memory=1024m", "engine.cpus=0.1", "engine.label.team=sales")
 	m.Origin.Expires = s.now
@@ -94,6 +96,8 @@ func (s *sandbox) leftovers() []target.Leftover {
 	return all
 }
 
+// testOrphans checks that the objects that a deleted StatefulSet leaves behind are listed as leftovers and can be
+// removed, but not while they are in use. The Secret of a manager must stay.
 func testOrphans(s *sandbox) {
 	h := s.handler()
 	m := s.spec("/vm", withPort, withVolume)
@@ -129,6 +133,8 @@ func testOrphans(s *sandbox) {
 	s.awaitContains("[Secret]", func() any { return s.objectKinds() })
 }
 
+// testAccess checks the facts, the shell and the log of a running machine, and that an evicted machine comes back
+// without its files.
 func testAccess(s *sandbox) {
 	h := s.handler()
 	m := s.spec("/vm", "machine.ports=30853:53/udp, 127.0.0.1:81:81", "kubernetes.service=NodePort",
@@ -167,6 +173,8 @@ func testAccess(s *sandbox) {
 	s.converge(m, target.Gone)
 }
 
+// testProposal checks that Propose derives the settings from a kubeconfig, and that it stops at a question whose answer
+// is invalid.
 func testProposal(s *sandbox) {
 	s.Setenv("KUBECONFIG", s.kubeconfig)
 	p, err := s.handler().Propose(s.Context(), target.Answers{target.TopicPublish: "nodeport"})

@@ -32,6 +32,8 @@ func testPlan(s *sandbox) {
 		"/b: /a has the node port 30080 too", "has no Secret registry")
 }
 
+// testPlanQuota checks that a review blocks machines that exceed the quotas of the namespace. The review must count
+// default limits and the manager, and must not count an existing machine twice.
 func testPlanQuota(s *sandbox) {
 	s.createQuota("team", "hard: {requests.memory: 300Mi, count/statefulsets.apps: 1, services.nodeports: 1, "+
 		"local.storageclass.storage.k8s.io/requests.storage: 3Gi}")
@@ -97,6 +99,8 @@ func testPlanNames(s *sandbox) {
 		"the namespace missing does not exist")
 }
 
+// testPlanNodes checks the findings of a review about nodes: missing memory, images and storage classes, constraints
+// that no node meets, and volumes that are bound to a node.
 func testPlanNodes(s *sandbox) {
 	s.login(admin)
 	const on = "engine.constraint=kubernetes.io/hostname="

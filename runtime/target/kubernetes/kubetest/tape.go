@@ -184,6 +184,8 @@ func (p *tape) replay(q recordedRequest, r *http.Request) (*http.Response, error
 	}
 }
 
+// response returns the recorded response or error as the answer to r. For a WebSocket, it computes the handshake from
+// the key of r, replays the recorded frames, and discards what the client writes.
 func (e *exchange) response(r *http.Request) (*http.Response, error) {
 	if e.Error != "" {
 		return nil, errors.New(e.Error)

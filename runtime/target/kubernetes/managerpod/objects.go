@@ -186,6 +186,8 @@ func (p *Pod) statefulSet(address string) *kubeapi.StatefulSet {
 	}}
 }
 
+// container returns the spec of the manager's container. address is the host at which agents reach the manager. The CPU
+// limit is four times the request.
 func (p *Pod) container(address string) kubeapi.Container {
 	w := p.workload
 	return kubeapi.Container{

@@ -82,6 +82,8 @@ func poolUnreachable(pool string) (int, any) {
 		"External network "+pool+" is not reachable from subnet of the port.")
 }
 
+// allocateAddress handles a request to create a floating address and bind it to a port. It refuses a port that is
+// unknown, is not routed to the pool or already has an address, and a request that exceeds the quota.
 func (c *Cloud) allocateAddress(r *http.Request) (int, any) {
 	var n struct {
 		Address struct {
@@ -111,6 +113,8 @@ func (c *Cloud) allocateAddress(r *http.Request) (int, any) {
 	return http.StatusCreated, map[string]any{"floatingip": a.render()}
 }
 
+// associateAddress handles a request to bind an existing floating address to a port. The If-Match header must name the
+// current revision of the address.
 func (c *Cloud) associateAddress(r *http.Request) (int, any) {
 	var n struct {
 		Address struct {

@@ -70,6 +70,8 @@ func imageByID(id string) map[string]any {
 	return nil
 }
 
+// serveCatalog registers the handlers for flavors and images. The lists omit the last flavor, hidden images and
+// community images, which can only be read by ID.
 func (c *Cloud) serveCatalog() {
 	c.handle("GET "+novaPath+"flavors/detail", "", func(*http.Request) (int, any) { // reading flavors has no policy
 		return http.StatusOK, map[string]any{"flavors": flavors[:len(flavors)-1]}

@@ -264,6 +264,8 @@ func (c *Cloud) handle(pattern, rights string, do handlerFunc, parameters ...str
 	})
 }
 
+// writeRefusal writes an error response with a new request ID. The body is HTML if the refusal has no Kind, and JSON
+// otherwise.
 func writeRefusal(w http.ResponseWriter, refusal *Refusal) {
 	w.Header().Set("X-Openstack-Request-Id", "req-"+newID())
 

@@ -107,6 +107,7 @@ const (
 	novaPolicyPrefix = "os_compute_api:"
 )
 
+// serveCompute registers the handlers of Nova for servers, volume attachments, key pairs, server groups and limits.
 func (c *Cloud) serveCompute() {
 	const at = novaPath
 	c.handle("GET "+at+"servers/detail", novaPolicyPrefix+"servers:detail", c.listServers, "marker")
@@ -196,6 +197,8 @@ func (c *Cloud) listServers(r *http.Request) (int, any) {
 	return http.StatusOK, map[string]any{"servers": page, "servers_links": next}
 }
 
+// renderServer returns a server as Nova shows it in JSON, after it has updated the power state of s. A hidden server
+// has only a few fields, and the status UNKNOWN.
 func (c *Cloud) renderServer(s *Server) map[string]any {
 	created := s.Created.UTC().Format("2006-01-02T15:04:05Z")
 
@@ -247,6 +250,8 @@ func (c *Cloud) renderServer(s *Server) map[string]any {
 	return shown
 }
 
+// createServer handles a request to create a server, which begins in the status BUILD. It refuses an invalid request
+// and a request that exceeds the quota. After a call of Repeat, it creates the server twice.
 func (c *Cloud) createServer(r *http.Request) (int, any) {
 	var n newServer
 	if !c.decodeBody(r, &n) {
@@ -481,6 +486,7 @@ func (s *Server) consoleOutput(options any) (int, any) {
 	return http.StatusOK, map[string]any{"output": strings.Join(lines, "\n")}
 }
 
+// attachVolume handles a request to attach an available volume to a server. The volume is in use two requests later.
 func (c *Cloud) attachVolume(r *http.Request) (int, any) {
 	var n struct {
 		Attachment struct {

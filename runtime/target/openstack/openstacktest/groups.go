@@ -135,6 +135,8 @@ func (c *Cloud) incomingRules(s *Server) (all []Rule) {
 	return all
 }
 
+// serveGroups creates the security group "default", which admits its own members, and registers the handlers for
+// security groups, their rules and the update of ports.
 func (c *Cloud) serveGroups() {
 	c.Permit("default")
 	c.Permit("default", Rule{Remote: c.groupNamed("default").ID})
@@ -228,6 +230,7 @@ func (c *Cloud) createRules(r *http.Request) (int, any) {
 	return http.StatusCreated, map[string]any{"security_group_rules": in.Rules}
 }
 
+// updatePort handles a request to replace the security groups of a server's port. It refuses an unknown port or group.
 func (c *Cloud) updatePort(r *http.Request) (int, any) {
 	var in struct {
 		Port struct {

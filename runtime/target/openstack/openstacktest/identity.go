@@ -75,6 +75,8 @@ func (c *Cloud) useToken(token string) bool {
 	return true
 }
 
+// serveIdentity registers the login handler of Keystone, which returns a new token and a catalog of services in two
+// regions.
 func (c *Cloud) serveIdentity() {
 	c.mux.HandleFunc("POST /identity/v3/auth/tokens", func(w http.ResponseWriter, r *http.Request) {
 		var l loginRequest

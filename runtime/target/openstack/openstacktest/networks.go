@@ -120,6 +120,8 @@ func neutronRefusal(status int, kind, text string) (int, any) {
 
 func tooLong(description string) bool { return utf8.RuneCountInString(description) > 255 }
 
+// serveNetworks creates the external pool, a private network and a router between them. It registers the handlers of
+// Neutron for networks, subnets, routers, ports and quotas.
 func (c *Cloud) serveNetworks() {
 	c.addNetwork(poolID, Pool, Net{External: true, Range: "203.0.113.0/24"})
 	c.addNetwork(Network, "private", Net{Range: "10.0.0.0/16"})
@@ -248,6 +250,7 @@ func prefixesOverlap(a, b string) bool {
 	return first.Overlaps(second)
 }
 
+// createSubnet handles a request to add an IPv4 subnet to a network. A network can only have one subnet.
 func (c *Cloud) createSubnet(r *http.Request) (int, any) {
 	var in struct {
 		Subnet struct {
@@ -284,6 +287,8 @@ func (c *Cloud) renderRouter(r *router) map[string]any {
 	}})
 }
 
+// createRouter handles a request to create a router. It refuses a gateway that is not an external network, and a
+// request that exceeds the quota.
 func (c *Cloud) createRouter(r *http.Request) (int, any) {
 	var in struct {
 		Router struct {
@@ -311,6 +316,8 @@ func (c *Cloud) createRouter(r *http.Request) (int, any) {
 	return http.StatusCreated, map[string]any{"router": c.renderRouter(made)}
 }
 
+// addInterface handles a request to connect a router to a subnet. It refuses a subnet that already has a router, or
+// that overlaps the network of the gateway.
 func (c *Cloud) addInterface(r *http.Request) (int, any) {
 	var in struct {
 		Subnet string `json:"subnet_id"`
@@ -336,6 +343,8 @@ func (c *Cloud) addInterface(r *http.Request) (int, any) {
 	return http.StatusOK, map[string]any{"id": to.ID, "subnet_id": in.Subnet, "port_id": to.Interfaces[all[at].ID]}
 }
 
+// removeInterface handles a request to disconnect a router from a network. It refuses while a server of that network
+// has a floating address.
 func (c *Cloud) removeInterface(r *http.Request) (int, any) {
 	var in struct {
 		Port string `json:"port_id"`

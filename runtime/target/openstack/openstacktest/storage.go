@@ -15,6 +15,7 @@ type volume struct {
 	created                  time.Time
 }
 
+// render returns the volume as Cinder shows it in JSON.
 func (v *volume) render() map[string]any {
 	attachments := []any{}
 	if v.Server != "" {
@@ -36,6 +37,8 @@ func (v *volume) render() map[string]any {
 	}
 }
 
+// serveStorage registers the handlers of Cinder for volumes, volume types and limits, and the handler that creates
+// object storage containers.
 func (c *Cloud) serveStorage() {
 	const at = "/volume/v3/" + ProjectID + "/"
 	c.handle("GET "+at+"volumes/detail", "volume:get_all", func(r *http.Request) (int, any) {
@@ -96,6 +99,8 @@ func (c *Cloud) serveStorage() {
 	})
 }
 
+// createVolume handles a request to create a volume, which is available two requests later. It refuses an invalid size,
+// an unknown type, and a request that exceeds the quota.
 func (c *Cloud) createVolume(r *http.Request) (int, any) {
 	var n struct {
 		Volume struct {
