@@ -191,6 +191,8 @@ func (ps *persistentState) walkModel(c *jsoncodec.Coder) {
 	}
 }
 
+// walk encodes or decodes a queued item, depending on the direction of the coder. Decoding fails for an item that has
+// neither a message nor an unconfirmed source.
 func (it *queueItem) walk(c *jsoncodec.Coder) {
 	var forget []string
 	if it.unconfirmed != nil {
@@ -210,6 +212,8 @@ func (it *queueItem) walk(c *jsoncodec.Coder) {
 	}
 }
 
+// walkReceived encodes or decodes the exports that the agent has received, sorted by their source. Decoding adds them
+// to ps.received.
 func (ps *persistentState) walkReceived(c *jsoncodec.Coder) {
 	sources := slices.SortedFunc(maps.Keys(ps.received), compareSources)
 	jsoncodec.List(c, "Heard", &sources, omitempty, func(from *source) {
@@ -281,6 +285,7 @@ func walkSeen(c *jsoncodec.Coder, name, resultsName string, seen *map[string]*me
 	*seen = results
 }
 
+// walkResult encodes or decodes the result of a request. After decoding, it calls InferInterrupted on the result.
 func walkResult(c *jsoncodec.Coder, r *message.RequestResult) {
 	c.Opt("Request", &r.Request)
 	c.Opt("Path", &r.Path)
@@ -300,6 +305,8 @@ func walkResult(c *jsoncodec.Coder, r *message.RequestResult) {
 	jsoncodec.Int(c, "Took", &r.Took, omitempty)
 }
 
+// walkMessage encodes or decodes a message as the field with the given name. *e may be nil, and decoding leaves it
+// unchanged if the field is missing. Errors are recorded in the coder.
 func walkMessage(c *jsoncodec.Coder, name string, e **message.Envelope) {
 	var text []byte
 	var err error
@@ -366,6 +373,8 @@ func (info *componentInfo) walk(c *jsoncodec.Coder) {
 	})
 }
 
+// walk encodes or decodes an instance. Its component is stored as an index into components, and decoding fails if that
+// index is out of range. A free slot has an empty path and no other fields.
 func (inst *instance) walk(c *jsoncodec.Coder, components []*componentInfo) {
 	c.Opt("Path", &inst.path)
 
@@ -440,6 +449,8 @@ func (change *Change) walk(c *jsoncodec.Coder) {
 	}
 }
 
+// walk encodes or decodes the state of a service. It records an error in the coder if the state of the process is
+// unknown.
 func (s *service) walk(c *jsoncodec.Coder) {
 	jsoncodec.Int(c, "Process", &s.process, omitempty)
 
@@ -488,6 +499,8 @@ func walkTarget(c *jsoncodec.Coder, to *message.Target) {
 	c.Opt("Prefix", &to.Prefix)
 }
 
+// walkDeclaration encodes or decodes the component, channels, overrides and data of a declared instance. It leaves out
+// the name, which the caller derives from the path.
 func walkDeclaration(c *jsoncodec.Coder, d *model.Instance) {
 	c.Opt("Component", &d.Component)
 	c.Texts("Channels", &d.Channels, omitempty)

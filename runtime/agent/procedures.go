@@ -17,7 +17,9 @@ func itoa(n int) string { return strconv.Itoa(n) }
 // onRequest is the reason given for changes that a request causes.
 var onRequest = message.Why{Kind: message.WhyRequest}
 
-// handleInstanceRequest validates a request for an instance, then acts on it (LC-10 to LC-12).
+// handleInstanceRequest begins the action that brings an instance to the requested state (LC-10 to LC-12). It rejects
+// the request if the agent has no model, if the instance is unknown, is the machine itself or has no plugin, or if the
+// files are invalid.
 func (a *Agent) handleInstanceRequest(r *message.InstanceRequest) {
 	i, ok := a.slotByPath[r.Path]
 	switch {

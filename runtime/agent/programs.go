@@ -48,6 +48,8 @@ func (a *Agent) Programs(now time.Time) (list []Program) {
 	return list
 }
 
+// programPhase returns the phase of the service or job in slot i, which says what it needs in order to use changed
+// files. A retry that is due at now counts as starting. Every program is idle while the agent shuts down or tears down.
 func (a *Agent) programPhase(i int32, now time.Time) ProgramPhase {
 	switch inst := &a.instances[i]; {
 	case a.shuttingDown || a.isTearingDown():

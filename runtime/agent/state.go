@@ -199,6 +199,8 @@ func (inst *instance) allImports() []message.Import {
 	return inst.cachedImports
 }
 
+// clone returns a copy of the state with its own maps, top-level slices and lists of imports. The copy is not deep:
+// other values that the instances refer to stay shared.
 func (ps *persistentState) clone() persistentState {
 	c := *ps
 	c.bindings = maps.Clone(ps.bindings)

@@ -236,6 +236,9 @@ func (a *Agent) handleChunk(c *message.BlobChunk) {
 	}
 }
 
+// handleChunkStored continues the transfer after a chunk has been written, or aborts it if the write has failed. When
+// no file is missing any more, it resumes the paused message or, for large files, first has the next window checked. It
+// ignores files that are no longer awaited.
 func (a *Agent) handleChunkStored(e ChunkStored) {
 	at := slices.Index(a.pause.missing, e.SHA256)
 	switch {

@@ -120,6 +120,8 @@ func (a *Agent) processWork() {
 	}
 }
 
+// performStep executes one step of a procedure, which may change states and begin a recipe. A conditional step, such as
+// stepStartIfDeployed, does nothing if its instance is not in the required state.
 func (a *Agent) performStep(s step) {
 	switch s.kind {
 	case stepStart:

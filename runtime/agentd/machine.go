@@ -161,6 +161,9 @@ func (c *Config) writeConfigFiles() error {
 	return errors.Join(append(errs, err)...)
 }
 
+// writeConfigFile replaces the placeholders in the template at name, and writes the result atomically, without the
+// suffix .tpl, below the folder two levels above c.Inject. It creates missing folders, and refuses to overwrite the
+// agent's own configuration.
 func (c *Config) writeConfigFile(root fs.FS, name string, values *strings.Replacer) error {
 	text, err := fs.ReadFile(root, name)
 	if err != nil {

@@ -99,6 +99,8 @@ func (o *outputSender) flushAll() {
 	}
 }
 
+// flush posts the buffered text of a stream as an agent.Output event, then empties the buffer and advances the offset.
+// Zero bytes are replaced by U+FFFD. It posts nothing if the buffer is empty.
 func (o *outputSender) flush(s *stream) {
 	if s.text.Len() == 0 {
 		return

@@ -157,6 +157,7 @@ func Open(cfg Config) (*Broker, error) {
 	return b, nil
 }
 
+// applyDefaults sets the limits, the heartbeat and the logger of cfg to their defaults where they are zero.
 func applyDefaults(cfg *Config) {
 	if cfg.MemoryLimit == 0 {
 		cfg.MemoryLimit = 256 << 20

@@ -114,6 +114,8 @@ func (ch *channel) handleQos(m *wire.BasicQos) error {
 	return nil
 }
 
+// handleGet answers basic.get with the next ready message of a queue, or with basic.get-empty. The message stays
+// unacknowledged on the channel, unless the client has set NoAck. It requires the read permission.
 func (ch *channel) handleGet(m *wire.BasicGet) (err error) {
 	b := ch.conn.broker
 	b.update(func(now int64) {
@@ -154,6 +156,8 @@ func (ch *channel) handleGet(m *wire.BasicGet) (err error) {
 	return err
 }
 
+// handleConsume adds a consumer to a queue, and answers unless NoWait is set. If the client has sent no consumer tag,
+// it generates one and stores it in m. It requires the read permission.
 func (ch *channel) handleConsume(m *wire.BasicConsume) (err error) {
 	b := ch.conn.broker
 	b.update(func(int64) {
@@ -188,6 +192,8 @@ func (ch *channel) handleConsume(m *wire.BasicConsume) (err error) {
 	return err
 }
 
+// newConsumer returns a consumer for q without registering it. It fails if the tag is in use on the channel, if an
+// exclusive consumer would share the queue, or if m has an argument other than a numeric x-priority.
 func (ch *channel) newConsumer(m *wire.BasicConsume, q *mailbox) (*consumer, error) {
 	if ch.consumers[m.ConsumerTag] != nil {
 		return nil, wire.Errorf(wire.NotAllowed, "attempt to reuse consumer tag '%s'", m.ConsumerTag)

@@ -264,6 +264,8 @@ func (w *writer) writeToSocket(b []byte) error {
 	return err
 }
 
+// appendItem encodes an item of the outbox as frames, and appends them to the buffer of the writer. For an item with a
+// message, the content follows the method.
 func (w *writer) appendItem(it *item) error {
 	switch it.kind {
 	case itemFrame:

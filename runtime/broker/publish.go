@@ -53,6 +53,8 @@ func (ch *channel) handleContentFrame(c *conn, f wire.Frame) error {
 	return ch.closeOnError((&wire.BasicPublish{}).ID(), err)
 }
 
+// handleContentHeader stores the properties and the body size of the message that is being published, and allocates
+// room for its body. It fails for a class other than basic, and for a body larger than Config.MaxBody.
 func (ch *channel) handleContentHeader(payload []byte) error {
 	class, size, props, err := wire.SplitHeader(payload)
 	if err != nil {

@@ -65,6 +65,8 @@ func (r *restorer) apply(segment uint64, rec any, size int) {
 	}
 }
 
+// restoreUser adds a stored user to the broker, and replaces any user of that name. It logs and skips a user whose
+// permissions do not compile.
 func (r *restorer) restoreUser(rec record.User) {
 	a := &account{
 		name:        rec.Name,
@@ -84,6 +86,8 @@ func (r *restorer) restoreUser(rec record.User) {
 	r.b.users[rec.Name] = a
 }
 
+// restoreQueue adds a stored queue to the broker as an empty durable queue, unless its number has already been
+// restored. It logs and skips a queue with invalid arguments, whose number still counts as used.
 func (r *restorer) restoreQueue(rec record.Queue) {
 	r.b.lastQueueNumber = max(r.b.lastQueueNumber, rec.Number)
 
@@ -107,6 +111,8 @@ func (r *restorer) restoreQueue(rec record.Queue) {
 	r.entries[rec.Number] = map[uint64]*entry{}
 }
 
+// restoreQueueDeletion removes a restored queue and its messages. It also removes the name and its bindings, unless
+// another queue has taken that name.
 func (r *restorer) restoreQueueDeletion(number uint64) {
 	q := r.byNumber[number]
 	if q == nil {

@@ -55,6 +55,9 @@ func answerUnlessNoWait(noWait bool, answer wire.Method) wire.Method {
 	return answer
 }
 
+// handleExchangeDeclare creates an exchange, or checks that the existing one has the same settings. A passive
+// declaration only checks that the exchange exists. If the broker has a disk, it answers only after a durable exchange
+// is stored.
 func (ch *channel) handleExchangeDeclare(m *wire.ExchangeDeclare) error {
 	return ch.changeTopology(answerUnlessNoWait(m.NoWait, &wire.ExchangeDeclareOk{}), func(int64) (uint64, error) {
 		b := ch.conn.broker
@@ -148,6 +151,9 @@ func checkExchangeEquivalent(x *route.Exchange, s route.Settings) error {
 	return nil
 }
 
+// handleExchangeDelete deletes an exchange, and stores the deletion. It succeeds for a missing exchange. It fails for
+// the default and predeclared exchanges, without the configure permission, and if IfUnused is set and the exchange is
+// in use.
 func (ch *channel) handleExchangeDelete(m *wire.ExchangeDelete) error {
 	return ch.changeTopology(answerUnlessNoWait(m.NoWait, &wire.ExchangeDeleteOk{}), func(int64) (uint64, error) {
 		b := ch.conn.broker
@@ -275,6 +281,8 @@ func (ch *channel) handleBind(to binding, noWait bool, answer wire.Method) error
 	})
 }
 
+// handleUnbind removes a binding and the auto-delete exchanges that become unused, stores the durable changes, and
+// sends answer unless noWait is set. A missing binding is not an error.
 func (ch *channel) handleUnbind(to binding, noWait bool, answer wire.Method) error {
 	return ch.changeTopology(answerUnlessNoWait(noWait, answer), func(int64) (batch uint64, err error) {
 		b := ch.conn.broker
@@ -294,6 +302,9 @@ func (ch *channel) handleUnbind(to binding, noWait bool, answer wire.Method) err
 	})
 }
 
+// handleQueueDeclare creates a queue or checks the existing one, and answers with its name and its numbers of messages
+// and consumers. A passive declaration creates nothing; any other gets a generated name if it has none. The queue
+// counts as used, and becomes the last queue of the channel.
 func (ch *channel) handleQueueDeclare(m *wire.QueueDeclare) error {
 	answer := &wire.QueueDeclareOk{}
 	return ch.changeTopology(answerUnlessNoWait(m.NoWait, answer), func(int64) (batch uint64, err error) {
@@ -430,6 +441,9 @@ func (ch *channel) handleQueuePurge(m *wire.QueuePurge) error {
 	})
 }
 
+// handleQueueDelete deletes a queue, and answers with the number of its ready messages. It succeeds for a missing
+// queue. It fails without the configure permission, for the exclusive queue of another connection, and if IfUnused or
+// IfEmpty is not satisfied.
 func (ch *channel) handleQueueDelete(m *wire.QueueDelete) error {
 	answer := &wire.QueueDeleteOk{}
 	return ch.changeTopology(answerUnlessNoWait(m.NoWait, answer), func(int64) (uint64, error) {

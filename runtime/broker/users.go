@@ -35,6 +35,8 @@ const (
 
 var permissionNames = [...]string{"configure", "write", "read"}
 
+// newAccount returns the account for a user, with a random salt, the hash of the password and the compiled permissions.
+// It fails if the name is empty or a permission is not a valid regular expression.
 func newAccount(u User) (*account, error) {
 	a := &account{
 		name:        u.Name,
@@ -61,6 +63,8 @@ func newAccount(u User) (*account, error) {
 	return a, nil
 }
 
+// compilePermissions compiles the permission expressions of the account into a.patterns, and the expression for routing
+// keys into a.keys. Each must match a whole name. An empty permission gets no pattern.
 func (a *account) compilePermissions() error {
 	for i, text := range a.expressions {
 		if text == "" {

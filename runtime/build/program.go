@@ -115,6 +115,8 @@ func (c *component) readCommand(key string) []string {
 	return append([]string{}, words...)
 }
 
+// readHealth fills c.health with the command, the durations and the retries of the health check that the values of the
+// component specify. It records invalid values as problems of the component.
 func (c *component) readHealth() {
 	h := &c.health
 	if _, ok := image.Array(c.spec.Values[image.KeyHealth]); ok {

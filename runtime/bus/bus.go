@@ -123,7 +123,7 @@ func (s Status) Label() i18n.Text { return statusNames[s] }
 type State struct {
 	Status  Status
 	Reason  string // last problem; "" when there is none
-	Address string // of the broker, without secrets
+	Address string // the broker's address, without secrets
 	Outbox  int    // messages that are not confirmed
 	Bytes   int    // their size
 	Blocked string // why the broker accepts no messages; "" when it does

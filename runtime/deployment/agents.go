@@ -257,6 +257,8 @@ func (s *Running) upgradeAgents(ctx context.Context, c Plan) error {
 	return errors.Join(errs...)
 }
 
+// upgradeAgent replaces the outdated agent of the machine at path, and waits until the machine is started with the new
+// agent. It does nothing if the agent is current or the platform cannot upgrade agents.
 func (s *Running) upgradeAgent(ctx context.Context, path string) error {
 	st, _ := s.Present().Status(path)
 	upgrader := s.capabilities.AgentUpgrader

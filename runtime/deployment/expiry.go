@@ -82,8 +82,8 @@ func (f Record) removalTime(properties map[string]string) time.Time {
 const minRemovalNotice = 10 * time.Minute
 
 // earlyRemovalBlocker returns why the planned targets cannot replace the targets of previous, or "" if they can. They
-// must not make the manager remove machines within minRemovalNotice, because a manager acts on its targets without a
-// plan.
+// must not make the manager remove machines within minRemovalNotice, because the manager removes expired machines
+// without a plan.
 func (p *planner) earlyRemovalBlocker(previous Record, app managerd.App, now time.Time) i18n.Text {
 	if !p.asksToRemoveExpired() || p.plansProtection() {
 		return ""

@@ -295,6 +295,8 @@ func readFolder(dir string) (Record, error) {
 
 var errNewer = i18n.Errorf("it was written by a newer roboconf; use that one")
 
+// readRecord reads the record of a deployment from the JSON file name in dir. It fails if the file has a newer format
+// or names no domain. The result has its Dir even after an error.
 func readRecord(dir, name string) (Record, error) {
 	f := Record{Dir: dir}
 	text, err := os.ReadFile(f.path(name))

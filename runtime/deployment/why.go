@@ -38,6 +38,9 @@ func (f Record) ExplainStored(path string) (api.Explanation, error) {
 	return e, err
 }
 
+// explain returns why the instance at path is in its current state, with advice and the release that it runs. If the
+// current state is unknown, the only reason is the state that its agent reported last. It fails if the instance does
+// not exist.
 func (f Record) explain(app managerd.App, releases *release.Store, path string) (api.Explanation, error) {
 	now, exists := app.Status(path)
 	if !exists {

@@ -161,6 +161,9 @@ func writeBytes(rate int) string {
 	return strconv.Itoa(rate) + "B/s"
 }
 
+// readDelay parses a duration, or a range of two durations such as 1s..3s, into f.By and f.Most, rounded to
+// milliseconds. f.Most is 0 for a fixed delay. It returns false and leaves f unchanged if the text is invalid or
+// exceeds phrase.Longest.
 func readDelay(f *Delay, text string) bool {
 	minimum, maximum, ranged := strings.Cut(text, "..")
 	if !ranged {

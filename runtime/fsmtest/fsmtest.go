@@ -466,6 +466,9 @@ func (b *Harness) createMachine(e manager.CreateMachine) {
 	}
 }
 
+// terminateMachine removes a machine with its agent and its subscriptions, and queues the MachineTerminated event for
+// the manager. The machine stays if it has another generation, or if the Terminate hook returns a reason, which becomes
+// the error of the event.
 func (b *Harness) terminateMachine(e manager.TerminateMachine) {
 	b.Effects = append(b.Effects, "terminate "+e.Path)
 	reason := ""

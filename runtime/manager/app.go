@@ -177,6 +177,8 @@ type targetSettings struct {
 	properties  map[string]string
 }
 
+// newApp returns an application with the descriptor, the graph and the scripts of source. It only reserves room for the
+// instances, and does not add them.
 func newApp(name string, source *model.Application) *app {
 	count := 0
 	for range model.Walk(source.Instances) {
@@ -198,6 +200,8 @@ func newApp(name string, source *model.Application) *app {
 	}
 }
 
+// clone returns a copy of the application with its own nodes, hosts, queues, maps, automation and rollout. The graph
+// and the values that the nodes refer to stay shared. The copy has neither versions nor unansweredByHost.
 func (a *app) clone() *app {
 	c := *a
 	c.nodes = slices.Clone(a.nodes)

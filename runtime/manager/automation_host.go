@@ -18,6 +18,9 @@ type automationHost struct {
 	a *app
 }
 
+// Settled reports whether all instances at or below paths are in a stable state, with no pending request and no
+// deferred removal. Missing instances count as settled. Unless paths is empty, it also returns false while the barrier
+// of the application waits for updates.
 func (w automationHost) Settled(paths []string) bool {
 	pending := map[string]bool(nil)
 	for _, path := range paths {
@@ -113,6 +116,8 @@ func (t instanceTree) Find(path string) (int32, bool) {
 	return i, exists
 }
 
+// At returns the instance in slot i as rules see it. For a free slot, only Readings is set. The result shares its
+// children and readings with the manager's state.
 func (t instanceTree) At(i int32) automation.Instance {
 	n := &t.a.nodes[i]
 	if !n.inUse {
@@ -135,6 +140,8 @@ func (t instanceTree) At(i int32) automation.Instance {
 	}
 }
 
+// Is reports whether a fact holds for the instance in slot i. Reachable, Withdrawn and SetupFailed describe the machine
+// of that instance.
 func (t instanceTree) Is(i int32, fact automation.Fact) bool {
 	a := t.a
 	n := &t.a.nodes[i]
@@ -170,6 +177,8 @@ func (t instanceTree) All(component string) iter.Seq[int32] {
 	}
 }
 
+// Started yields the started instances of a component with their slots, or the started instances of all components if
+// component is "".
 func (t instanceTree) Started(component string) iter.Seq2[int32, automation.Started] {
 	return func(yield func(int32, automation.Started) bool) {
 		for i := range t.a.nodes {

@@ -306,6 +306,8 @@ func codeSlots(c *coder, l *[]int32) {
 	codec.List(c.Coder, l, func(n *int32) { codec.Number(c.Coder, n) })
 }
 
+// codeNode encodes or decodes an instance. A free slot stores only its flags, and is reset to the zero value in both
+// directions. For formats before 8, the goal is set to assumedGoal.
 func (c *coder) codeNode(n *node) {
 	c.Flags(&n.inUse, &n.isMachine, &n.removalDeferred, &n.removing)
 
@@ -360,6 +362,7 @@ func (c *coder) codeNode(n *node) {
 	}
 }
 
+// codeHost encodes or decodes the state of a machine, with its target and its queue of messages.
 func (c *coder) codeHost(h *host) {
 	codec.Number(c.Coder, &h.node)
 	c.Flags(&h.acquired, &h.creating, &h.setupFinished, &h.terminating, &h.querying,

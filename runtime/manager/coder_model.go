@@ -62,6 +62,7 @@ func (c *coder) codeGraph(g **model.Graph) {
 	}
 }
 
+// codePolicy encodes or decodes the fields of a policy that the format of the coder has.
 func (c *coder) codePolicy(p *model.Policy) {
 	c.Flags(&p.Job, &p.KeepLost)
 	codec.Number(c.Coder, &p.Retries)
@@ -229,6 +230,8 @@ func (c *coder) codeLifecycleState(s *lifecycle.State) {
 	codec.Small(c.Coder, s, len(lifecycle.States()))
 }
 
+// codeFailure encodes or decodes a failure, which may be nil. When it decodes a format before 15, it infers the kind of
+// the failure.
 func (c *coder) codeFailure(p **lifecycle.Failure) {
 	codec.Optional(c.Coder, p, func(f *lifecycle.Failure) {
 		c.Time(&f.Time)

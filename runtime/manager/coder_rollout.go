@@ -59,6 +59,8 @@ func (c *coder) codeRolloutOp(p *Op) {
 	}
 }
 
+// codeSteps encodes or decodes the steps of a rollout with their operations. It records an error in the coder if a step
+// contains another rollout.
 func (c *coder) codeSteps(l *[]RolloutStep) {
 	if c.inSteps {
 		c.Fail(errors.New("a rollout contains another one"))

@@ -159,6 +159,8 @@ func (m *Manager) Clone() *Manager {
 	return &c
 }
 
+// clone returns a copy of the state with its own applications, barrier and maps. Values that are replaced rather than
+// modified, such as templates and targets, stay shared.
 func (m *persistentState) clone() persistentState {
 	c := *m
 	c.apps = make(map[string]*app, len(m.apps))
@@ -284,6 +286,9 @@ func (m *Manager) handleMachineEvent(ev fsm.Event) {
 	}
 }
 
+// handleTimer does the work of the timer with the given name: it checks the heartbeats, flushes the queues, continues
+// ordered stops, rules, drains or rollouts, or tells a rollout that it has stalled. It sets the heartbeat timer again,
+// and ignores unknown timers.
 func (m *Manager) handleTimer(timer string) {
 	switch timer {
 	case timerCheck:

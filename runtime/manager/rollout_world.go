@@ -50,6 +50,7 @@ func (w *rolloutWorld) Find(path string) (int32, bool) {
 	return i, found
 }
 
+// At returns the instance in slot i as the rollout sees it, or the zero value for a free slot.
 func (w *rolloutWorld) At(i int32) rollout.Instance {
 	n := &w.a.nodes[i]
 	if !n.inUse {
@@ -86,6 +87,9 @@ func (w *rolloutWorld) HostOf(i int32) rollout.Host {
 	}
 }
 
+// Count calls count for each instance, depth first, with its age, whether it serves traffic and whether it may be
+// running. Open requests count as begun: an instance that is about to stop does not serve, and one that is about to
+// start runs.
 func (w *rolloutWorld) Count(count func(i int32, age spec.Age, serves, runs bool)) {
 	a := w.a
 	requests := w.a.lastRequests()
@@ -260,6 +264,9 @@ func (w *rolloutWorld) ResetWeights() {
 	}
 }
 
+// QueryProbes sends a ProbeQuery for event to each started instance that has a probe for that event and for which
+// wanted returns true. It returns the checks that refer to the answers. It skips instances whose agent is unreachable
+// or too old.
 func (w *rolloutWorld) QueryProbes(event string, within time.Duration, wanted func(int32) bool) (checks []check) {
 	a := w.a
 	raises := func(k measure.Check) bool { return !k.Gauge && k.Event == event }

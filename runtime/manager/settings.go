@@ -50,6 +50,8 @@ func (c Config) settings() settings {
 	}
 }
 
+// codeSettings encodes or decodes the settings of the manager. The step format is stored as one flag for each format,
+// and decoding takes the highest flag that is set.
 func (c *coder) codeSettings(s *settings) {
 	c.Text(&s.domain)
 	var has [latestStepFormat + 1]bool // the store has one flag for each format

@@ -43,6 +43,7 @@ type jobsSent struct {
 	everSent bool // the agent has received a JobsDone at some time
 }
 
+// codeSuccess encodes or decodes the recorded success of a job, depending on the direction of the coder.
 func (c *coder) codeSuccess(s *jobSuccess) {
 	c.Texts(&s.releases)
 	codec.Number(c.Coder, &s.covered)

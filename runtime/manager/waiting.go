@@ -524,6 +524,8 @@ func (m *Manager) PendingMessages(name string) []Pending {
 	return list
 }
 
+// newPending converts an entry in the queue of a machine into a Pending. Its State is the requested state for an
+// instance request, and DeployedStarted for any other entry.
 func newPending(machine string, entry queueEntry, sent bool) Pending {
 	p := Pending{
 		Machine: machine,

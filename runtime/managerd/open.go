@@ -160,6 +160,8 @@ func startManager(ctx context.Context, c Config, j *journal, restored fsm.Event)
 	return m, nil
 }
 
+// newMachineWorkers returns the workers that create and terminate machines, set up from the manager's configuration. It
+// starts no goroutine. Config.Workers limits the concurrent creations and the concurrent terminations separately.
 func (m *Manager) newMachineWorkers(seed []byte) *machineWorkers {
 	c := m.cfg
 	return &machineWorkers{

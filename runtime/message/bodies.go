@@ -26,7 +26,7 @@ type File struct {
 // Ancestor is an instance above the scoped instance.
 type Ancestor struct {
 	Path, Component string
-	Address         string // of a machine, if known
+	Address         string // the address of a machine, if known
 	Exports         []model.Variable
 }
 

@@ -78,7 +78,7 @@ const ParsedProbes = ".measures.json"
 // The limits of a file transfer (MS-65).
 const (
 	MaxChunk       = 512 << 10 // bytes of a file in one message
-	MaxFiles       = 5000      // of one request
+	MaxFiles       = 5000      // files in one request
 	MaxFileSize    = 64 << 20  // bytes of all files of one request before SourcesProtocol
 	MaxRequestSize = 3 << 30   // bytes of all files of one request, by default
 	Window         = 8 << 20   // bytes that an agent requests at a time if its files are Large

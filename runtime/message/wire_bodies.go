@@ -10,6 +10,7 @@ func (b *InstanceRemove) codeFields(c *coder) {
 	codeNumber(c, "revision", &b.Revision, optional)
 }
 
+// codeFields writes or reads the fields of the body. Reading fails for a state that cannot be requested.
 func (b *InstanceRequest) codeFields(c *coder) {
 	c.path("path", &b.Path)
 	c.state("status", &b.Status)
@@ -107,6 +108,7 @@ func (c *coder) busy(p **Busy) {
 
 func (b *AgentGoodbye) codeFields(c *coder) { c.oneOf("reason", &b.Reason, Shutdown, Released, Ended) }
 
+// codeFields writes or reads the fields of the body. The problem and the reason are written only if they are set.
 func (b *InstanceChanged) codeFields(c *coder) {
 	c.path("path", &b.Path)
 	c.state("status", &b.Status)

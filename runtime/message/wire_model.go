@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
+// codeFields writes or reads the fields of the body. Reading sorts the bindings by their prefix.
 func (b *ModelSet) codeFields(c *coder) {
 	codeNumber(c, "revision", &b.Revision, required)
 	codeNumber(c, "gen", &b.Gen, required)

@@ -96,6 +96,8 @@ func (b *BlobChunk) codeFields(c *coder) {
 	}
 }
 
+// codeFields writes or reads the fields of the body. Reading fails for more than MaxFiles items, and for an item that
+// is not a SHA-256 digest.
 func (b *BlobWant) codeFields(c *coder) {
 	c.Texts("items", &b.Items, required)
 	codeNumber(c, "offset", &b.Offset, omitempty)

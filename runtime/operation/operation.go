@@ -19,6 +19,8 @@ var Table = sync.OnceValue(func() *phrase.Table {
 	return phrase.New(Kinds, slices.Concat(basicForms(), agentForms(), rolloutForms(), ruleForms())...)
 })
 
+// basicForms returns the phrases for the operations on instances, applications, templates and targets, with their help
+// texts.
 func basicForms() []phrase.Form {
 	return []phrase.Form{
 		{
@@ -128,6 +130,7 @@ func basicForms() []phrase.Form {
 	}
 }
 
+// agentForms returns the phrases for the operations on agents and their machines, with their help texts.
 func agentForms() []phrase.Form {
 	return []phrase.Form{
 		{
@@ -157,6 +160,8 @@ func agentForms() []phrase.Form {
 	}
 }
 
+// rolloutForms returns the phrases for restarts, reloads, and the steps and controls of a rollout, with their help
+// texts.
 func rolloutForms() []phrase.Form {
 	return []phrase.Form{
 		{Text: "restart {Path}", Value: Restart{}, Does: "stop an instance and what runs on it, then start them again"},
@@ -176,6 +181,7 @@ func rolloutForms() []phrase.Form {
 	}
 }
 
+// ruleForms returns the phrases for the operations on commands, rules and schedules, with their help texts.
 func ruleForms() []phrase.Form {
 	return []phrase.Form{
 		{Text: "change the commands and rules", Value: SetScripts{}, WriteOnly: true},

@@ -94,6 +94,8 @@ var olderVerbs = map[string]Verb{
 	"add ": VerbAdd, "remove ": VerbRemove,
 }
 
+// inferOperationAction derives an Action from the English text with which an older version described an operation. A
+// single word with a capital letter gives VerbInternal, and any other unknown text gives VerbOther.
 func inferOperationAction(text string) Action {
 	for prefix, verb := range olderVerbs { // any order: at most one fits
 		if path, found := strings.CutPrefix(text, prefix); found {

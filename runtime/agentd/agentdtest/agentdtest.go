@@ -128,6 +128,8 @@ func (b *Manager) Reply(to *message.Envelope, body message.Body) {
 	b.publish(message.Agent("app", to.From.Scope), to.Corr, body)
 }
 
+// publish sends body as a message of the manager with the correlation ID corr, and returns the ID of the message. An
+// error of the bus fails the test.
 func (b *Manager) publish(to message.Target, corr string, body message.Body) string {
 	b.t.Helper()
 

@@ -77,6 +77,8 @@ type search struct {
 	opened  int
 }
 
+// searchFolder reads at most maxEntries entries of a folder, and adds their sizes and the first database to the result.
+// It queues subfolders instead of descending into them.
 func (s *search) searchFolder(folder string) error {
 	dir, err := os.Open(folder)
 	if err != nil {

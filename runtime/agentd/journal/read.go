@@ -54,6 +54,8 @@ type snapshot struct {
 	outbox []outboxEntry
 }
 
+// readSnapshot decodes the content of a snapshot file, up to its end record or the end of data. It returns errTorn if a
+// record is damaged or the snapshot lacks the memory of the agent.
 func readSnapshot(data []byte) (*snapshot, error) {
 	rest, err := checkHeader(data, snapshotMagic)
 	if err != nil {
@@ -204,6 +206,8 @@ func readLog(frames []byte) (steps []loggedStep, done int, through uint64, torn 
 	}
 }
 
+// readStep decodes the payload of a logged step: its time, its counters and its event. It returns errTorn if the time
+// or a counter cannot be decoded.
 func readStep(payload []byte) (s loggedStep, err error) {
 	at, n := binary.Varint(payload)
 	if n <= 0 {

@@ -81,6 +81,9 @@ func (c client) call(command ...string) (reply []string, err error) {
 	return reply, err
 }
 
+// readReply reads one Redis reply and returns its strings. It accepts a simple string, a bulk string and, if mayBeArray
+// is set, a flat array of these. It returns an errorReply for an error of the server, and errors.ErrUnsupported for any
+// other reply.
 func readReply(in *bufio.Reader, mayBeArray bool) (texts []string, err error) {
 	line, err := in.ReadSlice('\n')
 	if err != nil {

@@ -85,6 +85,8 @@ func (p processStatus) asOwner(do func()) {
 	<-done
 }
 
+// checkRoom returns an error if the process could not write a dump of the given size to dir. It checks the free space
+// if that is known, then creates and removes a temporary file with the permissions of the process.
 func (p processStatus) checkRoom(dir string, bytes uint64) (err error) {
 	if dir == "" {
 		return i18n.Errorf("its folder is not known")

@@ -101,6 +101,9 @@ func (s scanner) expandVariables(text string) string {
 	})
 }
 
+// scanWords records the logins and the port that the words of a Redis command or configuration set, and whether they
+// turn off saving. It also scans each word that contains white space as a text, and reads and scans the files that the
+// other words name. depth is the current level of that nesting.
 func (s scanner) scanWords(words []string, depth int) {
 	previous := ""
 	user := ""

@@ -62,6 +62,8 @@ func checkWrongPassword(t *testing.T, b *bench) {
 	}
 }
 
+// checkWrongCredentials verifies that the broker refuses malformed PLAIN responses, unknown mechanisms, and EXTERNAL
+// and ANONYMOUS logins without valid credentials.
 func checkWrongCredentials(t *testing.T, b *bench) {
 	for _, c := range []struct{ mechanism, response string }{
 		{
@@ -319,6 +321,8 @@ func checkRemovedUser(t *testing.T, b *bench) {
 	}
 }
 
+// checkChangedUser verifies that new permissions and a new password of a user apply to new connections, and that the
+// previous password is refused.
 func checkChangedUser(t *testing.T, b *bench) {
 	u := b.createUser(t, "", "", "")
 	refuse := func(want int) {

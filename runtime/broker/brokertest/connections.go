@@ -22,6 +22,8 @@ var connectionChecks = []check{
 	{"connection: closing in order is answered", checkOrderlyClose},
 }
 
+// checkServerProperties verifies that the broker announces the required capabilities, its product and its version,
+// speaks AMQP 0-9, and allows frames of 4096 bytes and 200 channels.
 func checkServerProperties(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	capabilities, ok := conn.Properties["capabilities"].(amqp.Table)
@@ -52,6 +54,7 @@ func checkServerProperties(t *testing.T, b *bench) {
 	}
 }
 
+// checkManyChannels verifies that 200 channels of one connection can each send and receive a message concurrently.
 func checkManyChannels(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	x := b.declareExchange(t, confirmChannel(t, conn), "direct", nil)
@@ -105,6 +108,7 @@ func roundTrip(timeout <-chan struct{}, ch *amqp.Channel, exchange, key string) 
 	}
 }
 
+// checkManyConnections verifies that 50 connections can each send and receive a message concurrently.
 func checkManyConnections(t *testing.T, b *bench) {
 	x := b.declareExchange(t, b.openChannel(t), "direct", nil)
 	var work sync.WaitGroup
@@ -130,6 +134,8 @@ func checkManyConnections(t *testing.T, b *bench) {
 	work.Wait()
 }
 
+// checkChannelErrors verifies that an error closes only its own channel, that the broker ignores frames on a closing
+// channel, and that the number of that channel can be used again.
 func checkChannelErrors(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	other := confirmChannel(t, conn)
@@ -157,6 +163,8 @@ func checkChannelErrors(t *testing.T, b *bench) {
 	expectDeliveries(t, deliveries, false, "unharmed", "new life")
 }
 
+// checkChannelMax verifies that a connection cannot have more channels than were negotiated, and that closing a channel
+// makes room for another.
 func checkChannelMax(t *testing.T, b *bench) {
 	conn, err := amqp.DialConfig("amqp://"+b.Address+"/", amqp.Config{
 		SASL:       []amqp.Authentication{&amqp.PlainAuth{Username: b.User, Password: b.Password}},
@@ -197,6 +205,8 @@ func checkHeartbeatSent(t *testing.T, b *bench) {
 	}
 }
 
+// checkHeartbeatMissed verifies that the broker disconnects a client that sends no heartbeats, also after a slow
+// negotiation.
 func checkHeartbeatMissed(t *testing.T, b *bench) {
 	for _, slowly := range []bool{false, true} { // a slow negotiation must not disable the heartbeat check
 		t.Run(sprintf("slowly=%v", slowly), func(t *testing.T) {

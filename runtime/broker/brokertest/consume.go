@@ -32,6 +32,8 @@ var orderChecks = []check{
 	{"order: of one publisher, through exchanges, over 5000 messages (MS-72)", checkFIFOOrder},
 }
 
+// checkPrefetch verifies that the prefetch limit applies to each consumer of a channel separately, and that an
+// acknowledgement releases one more message.
 func checkPrefetch(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -66,6 +68,8 @@ func checkPrefetch(t *testing.T, b *bench) {
 	wait.True(t, "an acknowledgement lets one more out", func() bool { return countReady(t, ch, q) == 3 })
 }
 
+// checkAckMultiple verifies that one acknowledgement can cover all deliveries up to a tag, or all deliveries with the
+// tag 0, and that the others are redelivered.
 func checkAckMultiple(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -102,6 +106,8 @@ func checkAckMultiple(t *testing.T, b *bench) {
 	}
 }
 
+// checkAckUnknown verifies that acknowledging or rejecting an unknown delivery tag, or acknowledging twice, closes the
+// channel but not the connection.
 func checkAckUnknown(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	setup := confirmChannel(t, conn)
@@ -137,6 +143,8 @@ func checkAckUnknown(t *testing.T, b *bench) {
 	expectAlive(t, conn)
 }
 
+// checkAutoAck verifies that a consumer with automatic acknowledgements ignores the prefetch limit, and that its
+// messages are not requeued.
 func checkAutoAck(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -159,6 +167,8 @@ func checkAutoAck(t *testing.T, b *bench) {
 	}
 }
 
+// checkCancelConsumer verifies that a canceled consumer gets no more messages, but can still acknowledge the messages
+// that it holds.
 func checkCancelConsumer(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -202,6 +212,7 @@ func checkCancelConsumer(t *testing.T, b *bench) {
 	}
 }
 
+// checkCancelNotice verifies that the broker cancels a consumer and notifies its client when the queue is deleted.
 func checkCancelNotice(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -239,6 +250,8 @@ func checkCancelNotice(t *testing.T, b *bench) {
 	expectAlive(t, conn)
 }
 
+// checkExclusiveConsumer verifies that an exclusive consumer and another consumer cannot share a queue, whichever comes
+// first.
 func checkExclusiveConsumer(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -285,6 +298,7 @@ func checkConsumerTag(t *testing.T, b *bench) {
 	expectClosed(t, "the connection", closed, amqp.NotAllowed)
 }
 
+// checkRoundRobin verifies that the consumers of a queue get equal shares of its messages.
 func checkRoundRobin(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -310,6 +324,8 @@ func checkRoundRobin(t *testing.T, b *bench) {
 	}
 }
 
+// checkSingleActive verifies that a queue with x-single-active-consumer delivers only to its first consumer, passes the
+// unacknowledged messages to the next consumer when the first disconnects, and refuses an exclusive consumer.
 func checkSingleActive(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -350,6 +366,8 @@ func checkConsumeUnknown(t *testing.T, b *bench) {
 	expectAlive(t, conn)
 }
 
+// checkRedeliverClose verifies that the unacknowledged messages of a closed channel are delivered again, marked as
+// redelivered, before the other messages.
 func checkRedeliverClose(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -372,6 +390,8 @@ func checkRedeliverClose(t *testing.T, b *bench) {
 	expectDeliveries(t, deliveries, false, "3")
 }
 
+// checkRedeliverLost verifies that unacknowledged messages are delivered again after a connection breaks without an
+// orderly close.
 func checkRedeliverLost(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	q := b.declareQueue(t, ch, nil)
@@ -391,6 +411,8 @@ func checkRedeliverLost(t *testing.T, b *bench) {
 	expectDeliveries(t, consume(t, ch, q), true, "1", "2", "3")
 }
 
+// checkRequeueOrder verifies that requeued messages return to their original positions, whatever the order in which
+// they were rejected.
 func checkRequeueOrder(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	q := b.declareQueue(t, ch, nil)
@@ -438,6 +460,7 @@ func checkRejectRequeue(t *testing.T, b *bench) {
 	expectDeliveries(t, deliveries, true, "1")
 }
 
+// checkRecover verifies that basic.recover delivers the unacknowledged messages again, in order.
 func checkRecover(t *testing.T, b *bench) {
 	r := b.connectRaw(t, tuning{})
 	r.openChannel(1)
@@ -487,6 +510,8 @@ func checkRecover(t *testing.T, b *bench) {
 	}
 }
 
+// checkFIFOOrder verifies that a consumer gets the messages of a concurrent publisher in the order of publication,
+// although their routing keys differ.
 func checkFIFOOrder(t *testing.T, b *bench) {
 	const n = 5000
 	ch := b.openChannel(t)

@@ -62,6 +62,8 @@ var (
 	}
 )
 
+// checkTopicWildcards verifies that a topic exchange routes each key of topicTable to exactly the patterns that the
+// table lists.
 func checkTopicWildcards(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	x := b.declareExchange(t, ch, "topic", nil)
@@ -84,6 +86,7 @@ func checkTopicWildcards(t *testing.T, b *bench) {
 	}
 }
 
+// checkHeadersMatch verifies the routing of a headers exchange for bindings whose x-match is all or any.
 func checkHeadersMatch(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	x := b.declareExchange(t, ch, "headers", nil)
@@ -124,6 +127,8 @@ func checkExchangePassive(t *testing.T, b *bench) {
 	expectAlive(t, conn)
 }
 
+// checkExchangeInequivalent verifies that an exchange can be declared again only with the same type, durability and
+// alternate exchange.
 func checkExchangeInequivalent(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	args := amqp.Table{"alternate-exchange": "somewhere"}
@@ -167,6 +172,8 @@ func checkExchangeDefault(t *testing.T, b *bench) {
 	expectAlive(t, conn)
 }
 
+// checkExchangeReserved verifies that the standard amq.* exchanges exist, and that a client can neither create an
+// exchange or a queue with that prefix nor delete amq.topic.
 func checkExchangeReserved(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := plainChannel(t, conn)
@@ -196,6 +203,8 @@ func checkExchangeReserved(t *testing.T, b *bench) {
 	expectAlive(t, conn)
 }
 
+// checkExchangeDelete verifies that a deletion with if-unused fails while an exchange has a binding, and that deleting
+// a missing exchange succeeds.
 func checkExchangeDelete(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -209,7 +218,7 @@ func checkExchangeDelete(t *testing.T, b *bench) {
 		t.Fatal(err)
 	}
 
-	for range 2 { // the second call finds no binding
+	for range 2 { // the second call finds no exchange
 		if err := ch.ExchangeDelete(x, true, false); err != nil {
 			t.Error(err)
 		}
@@ -219,6 +228,7 @@ func checkExchangeDelete(t *testing.T, b *bench) {
 		ch.ExchangeDeclarePassive(x, "direct", true, false, false, false, nil), amqp.NotFound)
 }
 
+// checkExchangeAutoDelete verifies that an auto-delete exchange is deleted with its last binding.
 func checkExchangeAutoDelete(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -243,6 +253,7 @@ func checkExchangeAutoDelete(t *testing.T, b *bench) {
 		ch.ExchangeDeclarePassive(x, "fanout", true, true, false, false, nil), amqp.NotFound)
 }
 
+// checkExchangeInternal verifies that publishing to an internal exchange closes the channel with ACCESS_REFUSED.
 func checkExchangeInternal(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -263,6 +274,8 @@ func checkExchangeInternal(t *testing.T, b *bench) {
 	expectAlive(t, conn)
 }
 
+// checkExchangeAlternate verifies that an unroutable message goes to the alternate exchange with its original exchange
+// and key, and is not returned although it is mandatory.
 func checkExchangeAlternate(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	other := b.declareExchange(t, ch, "fanout", nil)
@@ -309,6 +322,8 @@ func checkExchangeUnknownType(t *testing.T, b *bench) {
 	expectClosed(t, "the connection", closed, amqp.CommandInvalid)
 }
 
+// checkBinding verifies that binding and unbinding are idempotent, and that binding a missing queue or exchange fails
+// with NOT_FOUND.
 func checkBinding(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -324,7 +339,7 @@ func checkBinding(t *testing.T, b *bench) {
 		t.Errorf("two equal bindings deliver %q", got)
 	}
 
-	for range 2 { // the second call finds no exchange
+	for range 2 { // the second call finds no binding
 		if err := ch.QueueUnbind(q, "k", x, nil); err != nil {
 			t.Fatal(err)
 		}

@@ -163,6 +163,8 @@ func checkUnknownMethods(t *testing.T, b *bench) {
 	}
 }
 
+// checkFrameBoundaries verifies that the broker reassembles messages whose body has one frame for each byte, whether
+// the frames arrive in one write or byte by byte.
 func checkFrameBoundaries(t *testing.T, b *bench) {
 	r := b.connectRaw(t, tuning{})
 	r.openChannel(1)
@@ -197,6 +199,7 @@ func checkFrameBoundaries(t *testing.T, b *bench) {
 	}
 }
 
+// checkFrameSize verifies that the broker splits a large body into frames that respect the negotiated size.
 func checkFrameSize(t *testing.T, b *bench) {
 	r := b.connectRaw(t, tuning{frame: 4096})
 	r.openChannel(1)
@@ -228,6 +231,8 @@ func checkFrameSize(t *testing.T, b *bench) {
 	}
 }
 
+// checkMixedContent verifies that the frames of messages on different channels may be interleaved, and that a method in
+// the middle of a message on the same channel closes the connection.
 func checkMixedContent(t *testing.T, b *bench) {
 	r := b.connectRaw(t, tuning{})
 	r.openChannel(1)
@@ -265,6 +270,7 @@ func checkMixedContent(t *testing.T, b *bench) {
 	r.expectClose(amqp.UnexpectedFrame)
 }
 
+// checkNoWait verifies that the broker executes methods that have the no-wait flag without answering them.
 func checkNoWait(t *testing.T, b *bench) {
 	r := b.connectRaw(t, tuning{})
 	r.openChannel(1)

@@ -37,6 +37,8 @@ type cuttingProxy struct {
 	conns []*net.TCPConn
 }
 
+// newCuttingProxy starts a TCP proxy on a free loopback port that forwards to the address to. The proxy and its
+// connections are closed at the end of the test.
 func newCuttingProxy(t testing.TB, to string) *cuttingProxy {
 	t.Helper()
 
@@ -56,6 +58,8 @@ func newCuttingProxy(t testing.TB, to string) *cuttingProxy {
 	return c
 }
 
+// serve accepts clients until the listener is closed. It connects each client to the broker, and forwards the data in
+// both directions in the background.
 func (c *cuttingProxy) serve() {
 	for {
 		in, err := c.listener.Accept()
@@ -143,6 +147,8 @@ var wantOutcome = outcome{
 	open:        "closed",
 }
 
+// checkKilledConnection cuts a connection during publishing, and verifies that the client library reports the loss as
+// wantOutcome describes.
 func checkKilledConnection(t *testing.T, b *bench) {
 	setup := b.openChannel(t)
 	q := b.declareQueue(t, setup, nil)
@@ -246,6 +252,8 @@ func drainUntilClosed[T any](t *testing.T, stream <-chan T) bool {
 	}
 }
 
+// checkKilledConnectionKeepsMessages verifies that a cut connection loses neither the messages that were confirmed to
+// its publisher nor the messages that its consumer had not acknowledged.
 func checkKilledConnectionKeepsMessages(t *testing.T, b *bench) {
 	setup := b.openChannel(t)
 	q := b.declareQueue(t, setup, nil)

@@ -16,6 +16,8 @@ var lastChecks = []check{
 	{"restart: what is durable survives, in order; what is not does not (MS-70)", checkRestart},
 }
 
+// checkBlockedPublishers blocks the broker, and verifies that it notifies the publisher and withholds confirmations
+// while it still serves consumers. After the release, all messages must be confirmed and delivered.
 func checkBlockedPublishers(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	told := conn.NotifyBlocked(make(chan amqp.Blocking, 4))
@@ -91,6 +93,8 @@ func checkBlockedPublishers(t *testing.T, b *bench) {
 	expectDeliveries(t, deliveries, false, sent...)
 }
 
+// checkRestart restarts the broker, and verifies that durable queues, their arguments, their bindings and their
+// messages survive in order, while an exchange that is not durable disappears.
 func checkRestart(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)

@@ -31,6 +31,8 @@ var letterChecks = []check{
 	{"dead letters: an exchange that is missing drops them", checkDeadLetterMissingExchange},
 }
 
+// checkLimitReject verifies that a full queue with the overflow mode reject-publish refuses new messages until it has
+// room again.
 func checkLimitReject(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	q := b.declareQueue(t, ch, amqp.Table{"x-max-length": int32(3), "x-overflow": "reject-publish"})
@@ -88,6 +90,8 @@ func checkExpiryQueue(t *testing.T, b *bench) {
 	}
 }
 
+// checkExpiryMessage verifies that a queue drops a message after the message's own expiration time, and keeps the other
+// messages.
 func checkExpiryMessage(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	q := b.declareQueue(t, ch, nil)
@@ -123,6 +127,8 @@ func checkInvalidExpiration(t *testing.T, b *bench) {
 	expectAlive(t, conn)
 }
 
+// checkExpiryUnused verifies that a queue with x-expires is deleted if it has no consumer, even while messages are
+// published to it, and stays if it has one.
 func checkExpiryUnused(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	used := b.declareQueue(t, ch, amqp.Table{"x-expires": int32(300)})
@@ -185,6 +191,8 @@ func deathEntry(t *testing.T, d amqp.Delivery, i int) amqp.Table {
 	return entry
 }
 
+// checkDeadLetterRejected verifies that a message that is rejected without requeueing reaches the dead letter exchange
+// with its properties, and with the x-death and x-first-death headers.
 func checkDeadLetterRejected(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	q, dlx, letters := declareWithDeadLetters(t, b, ch, nil)
@@ -248,6 +256,8 @@ func checkDeadLetterRejected(t *testing.T, b *bench) {
 	}
 }
 
+// checkDeadLetterReasons verifies that expired messages and messages beyond the length limit become dead letters with
+// the reasons expired and maxlen, and that a dead letter loses its expiration.
 func checkDeadLetterReasons(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	for _, c := range []struct {
@@ -276,6 +286,8 @@ func checkDeadLetterReasons(t *testing.T, b *bench) {
 	}
 }
 
+// checkDeadLetterKey verifies that x-dead-letter-routing-key replaces the routing key of a dead letter, and that a
+// second rejection increases the count in its x-death header.
 func checkDeadLetterKey(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	q, _, letters := declareWithDeadLetters(t, b, ch, amqp.Table{"x-dead-letter-routing-key": "grave"})
@@ -312,6 +324,8 @@ func checkDeadLetterKey(t *testing.T, b *bench) {
 	die(2)
 }
 
+// checkDeadLetterMissingExchange verifies that a rejected message is dropped without an error if the dead letter
+// exchange does not exist.
 func checkDeadLetterMissingExchange(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -334,6 +348,8 @@ func checkDeadLetterMissingExchange(t *testing.T, b *bench) {
 	expectAlive(t, conn)
 }
 
+// checkDeadLetterDeliveryLimit verifies that a message of a quorum queue becomes a dead letter when it is requeued more
+// often than x-delivery-limit allows.
 func checkDeadLetterDeliveryLimit(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	q, _, letters := declareWithDeadLetters(t, b, ch, amqp.Table{

@@ -28,6 +28,8 @@ type authority struct {
 	pem  []byte
 }
 
+// newAuthority generates a key and a self-signed CA certificate with the given common name. The certificate is valid
+// for the next 24 hours.
 func newAuthority(t testing.TB, name string) *authority {
 	t.Helper()
 

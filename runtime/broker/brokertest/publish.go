@@ -27,6 +27,8 @@ var publishChecks = []check{
 	{"publish: one message to many queues, with one confirm", checkFanout},
 }
 
+// checkConfirms verifies that the broker confirms each of many persistent messages, and that all confirmed messages are
+// in the queue.
 func checkConfirms(t *testing.T, b *bench) {
 	const n = 2000
 	ch := b.openChannel(t)
@@ -61,6 +63,7 @@ func checkConfirms(t *testing.T, b *bench) {
 	}
 }
 
+// checkMandatory verifies that an unroutable mandatory message is returned with NO_ROUTE, and confirmed after that.
 func checkMandatory(t *testing.T, b *bench) {
 	r := b.connectRaw(t, tuning{})
 	r.openChannel(1)
@@ -113,6 +116,7 @@ func checkUnroutable(t *testing.T, b *bench) {
 	}
 }
 
+// checkProperties verifies that all properties of a message reach the consumer unchanged.
 func checkProperties(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	q := b.declareQueue(t, ch, nil)
@@ -179,6 +183,8 @@ func checkProperties(t *testing.T, b *bench) {
 	}
 }
 
+// checkFieldTables verifies that headers of all field types, including nested tables and arrays, reach the consumer
+// unchanged.
 func checkFieldTables(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	q := b.declareQueue(t, ch, nil)
@@ -237,6 +243,7 @@ func checkEmptyBody(t *testing.T, b *bench) {
 	expectDeliveries(t, deliveries, false, "after it")
 }
 
+// checkLargeBody verifies that bodies around the frame size, and a body of 8 MiB, reach the consumer unchanged.
 func checkLargeBody(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	q := b.declareQueue(t, ch, nil)
@@ -264,6 +271,8 @@ func checkLargeBody(t *testing.T, b *bench) {
 	}
 }
 
+// checkOversizedBody verifies that a body of more than 16 MiB closes the channel with PRECONDITION_FAILED, and is not
+// queued.
 func checkOversizedBody(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -283,6 +292,8 @@ func checkOversizedBody(t *testing.T, b *bench) {
 	}
 }
 
+// checkUnknownExchange verifies that publishing to a missing exchange closes the channel with NOT_FOUND, and that the
+// message is not confirmed.
 func checkUnknownExchange(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -314,6 +325,8 @@ func checkImmediate(t *testing.T, b *bench) {
 	expectClosed(t, "the connection", closed, amqp.NotImplemented)
 }
 
+// checkUserID verifies that the broker accepts a message whose user ID is the user of the connection, and closes the
+// channel for another user ID.
 func checkUserID(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -333,6 +346,8 @@ func checkUserID(t *testing.T, b *bench) {
 	expectAlive(t, conn)
 }
 
+// checkTransactions verifies that the broker either refuses transactions with NOT_IMPLEMENTED, or commits and rolls
+// them back correctly.
 func checkTransactions(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	closed := conn.NotifyClose(make(chan *amqp.Error, 1))
@@ -369,6 +384,8 @@ func checkTransactions(t *testing.T, b *bench) {
 	expectReplyCode(t, "confirms in a transaction", ch.Confirm(false), amqp.PreconditionFailed)
 }
 
+// checkFanout verifies that a fanout exchange delivers a message to each of its queues, and that the broker confirms
+// the message only once.
 func checkFanout(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	x := b.declareExchange(t, ch, "fanout", nil)

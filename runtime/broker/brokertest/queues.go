@@ -24,6 +24,8 @@ var queueChecks = []check{
 	{"get: tells what is left, an empty queue says so", checkBasicGet},
 }
 
+// checkQueuePassive verifies that a passive declaration reports the numbers of ready messages and of consumers, and
+// fails with NOT_FOUND for a missing queue.
 func checkQueuePassive(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -48,6 +50,8 @@ func checkQueuePassive(t *testing.T, b *bench) {
 	expectAlive(t, conn)
 }
 
+// checkQueueInequivalent verifies that a queue can be declared again only with the same flags and arguments. The width
+// of an integer argument may differ.
 func checkQueueInequivalent(t *testing.T, b *bench) {
 	conn := b.connect(t)
 
@@ -100,6 +104,8 @@ func checkQueueInequivalent(t *testing.T, b *bench) {
 	expectAlive(t, conn)
 }
 
+// checkQueueExclusive verifies that other connections cannot use an exclusive queue, and that the queue is deleted when
+// its connection closes.
 func checkQueueExclusive(t *testing.T, b *bench) {
 	owner := b.connect(t)
 	ch := confirmChannel(t, owner)
@@ -128,6 +134,8 @@ func checkQueueExclusive(t *testing.T, b *bench) {
 	wait.True(t, "the queue goes with its connection", func() bool { return b.isQueueDeleted(t, q) })
 }
 
+// checkQueueAutoDelete verifies that an auto-delete queue stays until it has had a consumer, and is deleted with its
+// last consumer.
 func checkQueueAutoDelete(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -163,6 +171,8 @@ func checkQueueAutoDelete(t *testing.T, b *bench) {
 	wait.True(t, "the queue goes with its last consumer", func() bool { return b.isQueueDeleted(t, q) })
 }
 
+// checkQueueServerNamed verifies that the broker generates unique names for queues that are declared without one, and
+// that an empty name then refers to the last queue that the channel has declared.
 func checkQueueServerNamed(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	x := b.declareExchange(t, ch, "fanout", nil)
@@ -174,7 +184,7 @@ func checkQueueServerNamed(t *testing.T, b *bench) {
 		}
 		names[q.Name] = true
 	}
-	last := consumeAck(t, ch, "") // the last consumer
+	last := consumeAck(t, ch, "") // an empty name means the last declared queue
 	bindQueue(t, ch, "", "", x, nil)
 	publishConfirmed(t, ch, x, "", amqp.Publishing{Body: []byte("to the last")})
 	expectDeliveries(t, last, false, "to the last")
@@ -195,6 +205,7 @@ func consumeAck(t *testing.T, ch *amqp.Channel, queue string) <-chan amqp.Delive
 	return deliveries
 }
 
+// checkQueueNames verifies that queue names work with 255 bytes, spaces, wildcards and characters outside of ASCII.
 func checkQueueNames(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	head := uniqueName(t)
@@ -219,6 +230,8 @@ func checkQueueNames(t *testing.T, b *bench) {
 	}
 }
 
+// checkQueueDelete verifies the conditions if-empty and if-unused, that a deletion reports the number of messages, and
+// that deleting a missing queue succeeds.
 func checkQueueDelete(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)
@@ -250,6 +263,7 @@ func checkQueueDelete(t *testing.T, b *bench) {
 	}
 }
 
+// checkQueuePurge verifies that a purge removes and counts the ready messages, but leaves the unacknowledged ones.
 func checkQueuePurge(t *testing.T, b *bench) {
 	ch := b.openChannel(t)
 	q := b.declareQueue(t, ch, nil)
@@ -275,6 +289,7 @@ func checkQueuePurge(t *testing.T, b *bench) {
 	}
 }
 
+// checkQueueArguments verifies that declaring a queue with an invalid argument fails with PRECONDITION_FAILED.
 func checkQueueArguments(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	for _, args := range []amqp.Table{
@@ -312,6 +327,8 @@ func checkQueueClassic(t *testing.T, b *bench) {
 	}
 }
 
+// checkBasicGet verifies that basic.get returns the messages in order with the number of remaining ones, returns
+// nothing for an empty queue, and fails for a missing queue.
 func checkBasicGet(t *testing.T, b *bench) {
 	conn := b.connect(t)
 	ch := confirmChannel(t, conn)

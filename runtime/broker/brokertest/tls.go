@@ -85,6 +85,8 @@ func checkTLSValidCertificate(t *testing.T, s *tlsBench) {
 	}
 }
 
+// checkTLSInvalidCertificate verifies that a client refuses the broker's certificate if it trusts another authority,
+// expects another name, or finds the certificate expired.
 func checkTLSInvalidCertificate(t *testing.T, s *tlsBench) {
 	_, err := s.dial(t, nil, func(c *tls.Config) {
 		other, err := certPool(newAuthority(t, "somebody else").pem)
@@ -158,6 +160,9 @@ func (s *tlsBench) createCertificateUser(t *testing.T) string {
 	return name
 }
 
+// checkTLSExternalLogin verifies that the EXTERNAL mechanism logs a client in as the user that its certificate names,
+// with the permissions of that user. A certificate must neither replace the password of a PLAIN login nor prevent such
+// a login.
 func checkTLSExternalLogin(t *testing.T, s *tlsBench) {
 	name := s.createCertificateUser(t)
 	show := func(c *tls.Config) {
@@ -192,6 +197,8 @@ func checkTLSExternalLogin(t *testing.T, s *tlsBench) {
 	}
 }
 
+// checkTLSUntrustedClients verifies that the broker refuses an EXTERNAL login without a certificate, or with one that
+// is expired, comes from another authority or names an unknown user.
 func checkTLSUntrustedClients(t *testing.T, s *tlsBench) {
 	name := s.createCertificateUser(t)
 	for what, cert := range map[string]tls.Certificate{

@@ -47,6 +47,8 @@ type home struct {
 	isNew bool // the folder contained no server before
 }
 
+// newHome validates opt and fills in its defaults, which includes searching for the RabbitMQ program. It then creates
+// the folder if necessary and reads the state of an earlier server from it, or generates new credentials and ports.
 func newHome(opt *Options) (*home, error) {
 	if opt.Dir == "" {
 		return nil, errors.New("start RabbitMQ: the folder for its data is missing")

@@ -76,6 +76,9 @@ func Start(ctx context.Context, opt Options) (*Server, error) {
 	}
 }
 
+// startOnce makes one attempt to start RabbitMQ, and waits until it answers. It first stops the processes that an
+// earlier server has left, writes the configuration and checks that the ports are free. If the launch fails, it kills
+// the new processes.
 func startOnce(ctx context.Context, h *home, opt Options) (*Server, error) {
 	if err := stopOrphans(ctx, h, opt.Log); err != nil {
 		return nil, err

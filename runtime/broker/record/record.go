@@ -315,6 +315,8 @@ func Decode(raw []byte) (any, error) {
 	return rec, nil
 }
 
+// readRecord decodes the fields of a record of the given kind, and returns it as a value such as Exchange, Queue or
+// *Message. It returns nil for an unknown kind. Decoding errors are left in r.err.
 func (r *reader) readRecord(kind byte) any {
 	switch kind {
 	case kindExchange:
@@ -362,6 +364,8 @@ func (r *reader) readUser(topic, keys string) User {
 	}
 }
 
+// readMessage decodes a message with its references to queues. It sets r.err and returns nil if the number of
+// references exceeds the remaining bytes.
 func (r *reader) readMessage() *Message {
 	m := &Message{Exchange: r.readString(), Key: r.readString(), Properties: r.readBytes()}
 

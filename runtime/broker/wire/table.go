@@ -75,6 +75,7 @@ func (t Table) Append(dst []byte) []byte {
 	return dst
 }
 
+// appendValue appends the type tag and the encoding of a table field to dst. It panics if AMQP has no field type for v.
 func appendValue(dst []byte, v any) []byte {
 	be := binary.BigEndian
 	switch v := v.(type) {
@@ -198,6 +199,8 @@ func (c *codec) readArray(depth int) []any {
 	return values
 }
 
+// readValue decodes the type tag and the value of a table field. depth is the nesting level of the enclosing table or
+// array. Errors, such as an unknown tag, are left in c.err.
 func (c *codec) readValue(depth int) any {
 	var kind uint8
 	c.octet(&kind)
@@ -257,6 +260,8 @@ func fixedSize(kind uint8) int {
 	return -1
 }
 
+// readFixed decodes b as a field value of a fixed size, whose type tag is kind. It returns nil if b is nil or the type
+// has no value.
 func readFixed(kind uint8, b []byte) any {
 	be := binary.BigEndian
 
@@ -304,6 +309,8 @@ func (c *codec) skipTable(depth int) {
 	c.err = in.err
 }
 
+// skipValue advances past a table field without building its value. It still checks nested tables and arrays, and
+// leaves errors in c.err.
 func (c *codec) skipValue(depth int) {
 	var kind uint8
 	c.octet(&kind)

@@ -31,6 +31,8 @@ func (s *Settings) readNetrc() {
 // netrcIgnoredPattern matches comments and macros. A macro ends at an empty line ("The .netrc file" of GNU Inetutils).
 var netrcIgnoredPattern = regexp.MustCompile(`(?m)^[ \t]*#.*|(^|\s)macdef[ \t].*(\n.+)*`)
 
+// parseNetrc returns the machine, user name and password of each entry in the text of a .netrc file. It stops at the
+// default entry, which it leaves out.
 func parseNetrc(text string) (list []login) {
 	words := strings.Fields(netrcIgnoredPattern.ReplaceAllString(text, " "))
 	for n := 0; n+1 < len(words) && words[n] != "default"; n++ {

@@ -207,8 +207,9 @@ func (r *Route) mayBeWritten(file string) bool {
 	return slices.ContainsFunc(r.Shared, hasFile) && !isJobInput && !codeFilePattern.MatchString(file)
 }
 
-// effectByMounts returns the effect of a file, taking the mounts into account. e is the effect that the file has
-// through the build.
+// effectByMounts returns what must happen after a file is saved, given the effect e that the file has through the
+// build. A mount that contains the file normally replaces e with a copy, a restart or a migration, as the file
+// requires. A manifest that needs a rebuild keeps e, and a file that a program may have written has no effect.
 func (r *Route) effectByMounts(file string, e Effect) Effect {
 	if e.Rebuild && dockerfile.IsManifest(filepath.ToSlash(file)) {
 		return e

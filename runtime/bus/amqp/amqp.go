@@ -100,6 +100,8 @@ func Opener(cfg Config) bus.Opener {
 	}
 }
 
+// newDialer validates the addresses in cfg, fills in the defaults and prepares the TLS configuration. It does not
+// connect to the broker.
 func newDialer(cfg Config, id bus.Identity) (*dialer, error) {
 	if id.Domain == "" {
 		id.Domain = "default"

@@ -15,6 +15,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
+// testBadMessages verifies that oversized, malformed and invalid messages become dead letters with the right reasons,
+// and are neither passed to the client nor delivered again.
 func testBadMessages(t *testing.T, w *testEnv) {
 	m := w.connectManager()
 	a := w.connectAgent("shop", "/a")
@@ -57,6 +59,8 @@ func testBadMessages(t *testing.T, w *testEnv) {
 	b.expectTexts("new")
 }
 
+// testIgnoredMessages verifies that a client does not get messages that have expired, have an unknown type or belong to
+// another domain.
 func testIgnoredMessages(t *testing.T, w *testEnv) {
 	m := w.connectManager()
 	a := w.connectAgent("shop", "/a")
@@ -96,6 +100,8 @@ func testIgnoredMessages(t *testing.T, w *testEnv) {
 	}
 }
 
+// testCloseFlushesOutbox verifies that Close waits until the published messages are confirmed, and that Publish then
+// returns bus.ErrClosed.
 func testCloseFlushesOutbox(_ *testing.T, w *testEnv) {
 	m := w.connectManager()
 	m.Bind(message.Manager("shop"))
@@ -138,6 +144,8 @@ func testCloseHonoursContext(t *testing.T, w *testEnv) {
 	}
 }
 
+// testSlowConsumer verifies that a blocked consumer delays neither the publisher nor another consumer, and later gets
+// all its messages in order.
 func testSlowConsumer(t *testing.T, w *testEnv) {
 	gate := make(chan struct{})
 	m := w.connectManager()
@@ -169,6 +177,8 @@ func testSlowConsumer(t *testing.T, w *testEnv) {
 	}
 }
 
+// testIdentityConflict verifies that a second client with the same identity reports bus.ErrConflict and gets no
+// messages, and that it takes over when the first client closes.
 func testIdentityConflict(t *testing.T, w *testEnv) {
 	m := w.connectManager()
 	first := w.connectAgent("shop", "/a")
@@ -199,6 +209,8 @@ func testIdentityConflict(t *testing.T, w *testEnv) {
 	second.expectTexts("taken over")
 }
 
+// testDeletions verifies that DeleteAgent and DeleteApplication are idempotent and keep the manager connected, and that
+// the agent can connect again afterwards. Without a broker, DeleteAgent must fail at its deadline.
 func testDeletions(t *testing.T, w *testEnv) {
 	m := w.connectManager()
 	a := w.connectAgent("shop", "/a")

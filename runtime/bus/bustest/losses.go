@@ -17,6 +17,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
+// testUnacknowledgedIsRedelivered verifies that unacknowledged messages are delivered again after a lost connection,
+// and that a late acknowledgement from that connection has no effect.
 func testUnacknowledgedIsRedelivered(t *testing.T, w *testEnv) {
 	m := w.connectManager()
 	a := w.connectAgent("shop", "/a", func(e *Recorder) { e.Keep = func(d bus.Delivery) bool { return !d.Again } })
@@ -54,6 +56,8 @@ func testAcknowledgedIsNotRedelivered(_ *testing.T, w *testEnv) {
 	b.expectTexts("new")
 }
 
+// testAcknowledgeInAnyOrder verifies that deliveries can be acknowledged in reverse order, and that only the skipped
+// ones are delivered again.
 func testAcknowledgeInAnyOrder(_ *testing.T, w *testEnv) {
 	var mu sync.Mutex
 	var out []bus.Delivery
@@ -88,6 +92,8 @@ func testAcknowledgeInAnyOrder(_ *testing.T, w *testEnv) {
 	b.expectTexts(fmt.Sprint(n-1-8), fmt.Sprint(n-1-7), "end")
 }
 
+// testBrokerStartsLater verifies that clients keep their bindings and messages while no broker runs, send them when it
+// starts, and report both situations in their state.
 func testBrokerStartsLater(_ *testing.T, w *testEnv) {
 	back := w.f.Away(w.t)
 	m := w.openClient("", "", Options{})
@@ -218,6 +224,8 @@ func testManagerDown(_ *testing.T, w *testEnv) {
 	w.connectManager().expectTexts(want...)
 }
 
+// testRepeatedMessage verifies that the bus does not remove duplicates: a message that is published three times arrives
+// three times with the same ID.
 func testRepeatedMessage(t *testing.T, w *testEnv) {
 	m := w.connectManager()
 	a := w.connectAgent("shop", "/a")
@@ -253,6 +261,8 @@ func testReturnToManager(t *testing.T, w *testEnv) {
 	wait.True(t, "an empty outbox", func() bool { return m.State().Outbox == 0 })
 }
 
+// testAgentKeepsReturnedMessages verifies that an agent keeps its messages for a manager that has no binding yet, and
+// delivers them in order later. Messages for other targets must not wait.
 func testAgentKeepsReturnedMessages(t *testing.T, w *testEnv) {
 	a := w.openClient("shop", "/a", Options{Retry: 300 * time.Millisecond}).awaitConnected()
 	for i := range 5 {
@@ -292,6 +302,8 @@ func testFullOutbox(t *testing.T, w *testEnv) {
 	a.expectTexts("0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "room")
 }
 
+// testStatesAreCoalesced verifies that an agent without a broker keeps only the last state of each instance, and that
+// the replaced messages are reported as confirmed too.
 func testStatesAreCoalesced(t *testing.T, w *testEnv) {
 	m := w.connectManager()
 	m.Bind(message.Manager("shop"))

@@ -9,6 +9,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
+// testDirectMessages verifies that messages for one agent or for the manager reach only their addressee, in order and
+// with an intact envelope, and are confirmed.
 func testDirectMessages(t *testing.T, w *testEnv) {
 	m := w.connectManager()
 	a := w.connectAgent("shop", "/tc-vm 1")
@@ -39,6 +41,8 @@ func testDirectMessages(t *testing.T, w *testEnv) {
 	m.Wait("confirms", func(h *Heard) bool { return len(h.Confirmed) == 7 })
 }
 
+// testBroadcast verifies that a message for the importers of a prefix reaches all its subscribers, but not the
+// subscribers of the other direction or of another application.
 func testBroadcast(_ *testing.T, w *testEnv) {
 	exporter := w.connectAgent("shop", "/db")
 	one := w.connectAgent("shop", "/one")
@@ -102,6 +106,8 @@ func testDomainsAreIsolated(_ *testing.T, w *testEnv) {
 	there.expectTexts("settled", "end")
 }
 
+// testSpecialNames verifies that applications, paths and prefixes are not confused if their names are very long, or
+// contain dots, wildcards, spaces or characters outside of ASCII.
 func testSpecialNames(_ *testing.T, w *testEnv) {
 	long := strings.Repeat("x", 297)
 	paths := []string{
@@ -151,6 +157,8 @@ func testSpecialNames(_ *testing.T, w *testEnv) {
 	}
 }
 
+// testOrderPerSender verifies that the messages of each of several concurrent senders arrive, and are confirmed, in the
+// order in which they were sent.
 func testOrderPerSender(t *testing.T, w *testEnv) {
 	const each = 400
 	m := w.connectManager()
@@ -209,6 +217,8 @@ func testBindThenPublish(_ *testing.T, w *testEnv) {
 	a.expectTexts(want...)
 }
 
+// testBindingsAreCounted verifies that a subscription lasts until Unbind has been called as often as Bind, and that an
+// additional Unbind has no effect.
 func testBindingsAreCounted(_ *testing.T, w *testEnv) {
 	a := w.connectAgent("shop", "/a")
 	to := message.Importers("shop", "P", false)
@@ -229,6 +239,8 @@ func testBindingsAreCounted(_ *testing.T, w *testEnv) {
 	a.expectTexts("still", "anew", "settled")
 }
 
+// testBindingsSurviveReconnect verifies that a client has the right subscriptions after it reconnects, including the
+// changes that it made without a connection.
 func testBindingsSurviveReconnect(_ *testing.T, w *testEnv) {
 	a := w.connectAgent("shop", "/a")
 	kept := message.Importers("shop", "P", false)

@@ -224,6 +224,8 @@ func readArchive(r io.Reader, take func(h *tar.Header, content func(io.Writer) e
 	}
 }
 
+// readManifest reads and decodes the first entry of a backup, and adds that entry to tally. It returns ErrForeign if
+// the archive is not a backup, and another error if its format is newer than this version reads.
 func readManifest(in *tar.Reader, tally *entryTally) (m Manifest, err error) {
 	h, err := in.Next()
 	if errors.Is(err, tar.ErrHeader) || (err == nil && (h.Name != manifestName || h.Size > maxManifestBytes)) {

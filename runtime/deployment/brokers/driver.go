@@ -123,8 +123,8 @@ func (all Drivers) removeBroker(ctx context.Context, d Deployment, c Choice) err
 	return driver.Remove(ctx, d)
 }
 
-// Letters acts on the dead letters of a deployment whose manager is not running. It returns ErrNotRunning for a managed
-// broker.
+// Letters lists, shows, replays or purges the dead letters of a deployment whose manager is not running, as q asks. It
+// connects to the external broker with the stored settings, and returns ErrNotRunning for a managed broker.
 func (all Drivers) Letters(ctx context.Context, d Deployment, c Choice, q api.LetterRequest) (api.Letters, error) {
 	if c.Own() {
 		return api.Letters{}, ErrNotRunning

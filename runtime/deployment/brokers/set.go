@@ -52,7 +52,8 @@ func Open(ctx context.Context, cfg Config, stored State) (*Set, error) {
 	return s, nil
 }
 
-// openBrokers implements Open. It abandons a switch that no agent was told about.
+// openBrokers opens and watches the stored broker, and also the next broker if a switch is under way. It abandons a
+// switch that no agent was told about, and saves the address of the broker if it has changed.
 func (s *Set) openBrokers(ctx context.Context) (err error) {
 	if err := s.adaptToNetwork(); err != nil {
 		return err
@@ -162,7 +163,8 @@ func (s *Set) Linked(address string) bool {
 	return linked(s.broker) || linked(s.next)
 }
 
-// Letters acts on the dead letters of the broker in use.
+// Letters lists, shows, replays or purges the dead letters on the broker in use, as q asks. It returns the letters that
+// were listed or shown, or the number that were replayed or purged.
 func (s *Set) Letters(ctx context.Context, q api.LetterRequest) (api.Letters, error) {
 	_, b := s.current()
 	return s.cfg.Drivers.DeadLetters(ctx, Connection{Settings: b.settings, Dial: b.dial}, s.cfg.Domain, q)

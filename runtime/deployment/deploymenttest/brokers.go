@@ -98,6 +98,8 @@ type memoryDriver struct {
 
 func (d memoryDriver) address() string { return fmt.Sprintf("%s.invalid:5672", d.kind) }
 
+// Start makes the in-memory broker of the driver reachable, and records it as running. It starts no process, and fails
+// only if the Starting hook does. Stopping the result makes the broker unreachable again.
 func (d memoryDriver) Start(_ context.Context, s brokers.Spec) (*brokers.Process, error) {
 	if d.Starting != nil {
 		if err := d.Starting(d.kind); err != nil {

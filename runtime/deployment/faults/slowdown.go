@@ -68,6 +68,8 @@ func (s *Injector) slowDown(ctx context.Context, ref machineRef, factor float64)
 	return nil
 }
 
+// start launches a goroutine that alternately lets the machine run and suspends it, until c.stop is called. The
+// goroutine resumes the machine before it exits, and then closes c.done.
 func (c *slowdown) start() {
 	// The context lasts as long as the fault.
 	ctx, stop := context.WithCancel(context.Background())

@@ -104,6 +104,8 @@ func (r Repository) Connect(ctx context.Context) error {
 	return i18n.Errorf("the backups in %s cannot be read: %w", r.Address, err)
 }
 
+// logIn runs a script on the server that installs the SSH key of the backups and tries to log in to the SFTP storage.
+// It fails if no host key is known. Its error distinguishes an unreachable host from a refused login.
 func (r Repository) logIn(ctx context.Context) error {
 	if r.HostKey != "" {
 		r.HostKeys = []string{r.HostKey}

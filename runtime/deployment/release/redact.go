@@ -106,6 +106,8 @@ func (r *Redactor) StateChange(c api.StateChange) *api.StateChange {
 	return &c
 }
 
+// redactModel returns a copy of m in which the instances, the defaults of exports and the variables of policies are
+// redacted. It does not modify the original model.
 func redactModel(m api.Model) *api.Model {
 	m.Instances = mapList(m.Instances, redactInstance)
 	if m.Graph == nil {

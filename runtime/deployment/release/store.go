@@ -77,6 +77,8 @@ func (s *Store) Dirs() (dirs []string, err error) {
 	return dirs, err
 }
 
+// readIndex reads the list of releases from the index file. Without that file, it reconstructs the list from the
+// folders of older versions. It fails if the index is damaged or has a newer format.
 func (s *Store) readIndex() (List, error) {
 	file := s.path(indexFile)
 	text, err := os.ReadFile(file)

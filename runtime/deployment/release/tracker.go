@@ -77,7 +77,8 @@ type Tracker[P any] struct {
 	gate      GateCounter
 }
 
-// NewTracker returns the tracker for a store. The tracker only acts on its own while Watch runs.
+// NewTracker returns the tracker for a store. It starts nothing: the tracker records results and begins rollbacks
+// automatically only while Watch runs.
 func NewTracker[P any](s *Store, app Application[P], hooks Hooks) *Tracker[P] {
 	return &Tracker[P]{
 		Store:     s,

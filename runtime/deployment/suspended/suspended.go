@@ -56,6 +56,8 @@ type Store struct {
 // NewStore returns the store in a file, which need not exist. Within a manager, all changes must use the same store.
 func NewStore(file string) *Store { return &Store{file: file} }
 
+// read returns the content of the store's file, or the zero value if the file does not exist. It fails if the file is
+// damaged or has a newer format.
 func (s *Store) read() (pending, error) {
 	data, err := os.ReadFile(s.file)
 	if errors.Is(err, fs.ErrNotExist) {

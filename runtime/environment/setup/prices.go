@@ -142,6 +142,9 @@ type partsReader struct {
 	known   map[string][]target.Part // keyed by the formatted properties
 }
 
+// partsOf returns the billed parts of a machine with the given properties, and caches them. It prefers the parts that
+// the handler reads through ReadParts, and falls back to the result of Parts if that fails. It returns nil if the
+// handler offers neither.
 func (r partsReader) partsOf(ctx context.Context, machine map[string]string) []target.Part {
 	id := fmt.Sprint(machine)
 	if parts, known := r.known[id]; known {
@@ -192,6 +195,8 @@ func (a Application) describeQuote(q quote) []string {
 	return lines
 }
 
+// describeBill returns a translated sentence with the number of machines and their price for an hour and for a month,
+// or with the remark that the price is unknown or incomplete.
 func (a Application) describeBill(q quote, b price.Bill) string {
 	machines := locale.Count(a.Language, len(q.machines), "%d machine", "%d machines")
 	if q.oneServer {

@@ -64,6 +64,7 @@ func (x *State) Code(base *codec.Coder) {
 	}
 }
 
+// codeRecord encodes or decodes the record of a rule, depending on the direction of the coder.
 func (c coder) codeRecord(r *reaction.Record) {
 	for _, t := range []*time.Time{&r.Last, &r.Latest, &r.Since} {
 		c.Time(t)
@@ -85,6 +86,7 @@ func (c coder) codeRecord(r *reaction.Record) {
 	}
 }
 
+// codeGrowth encodes or decodes a reaction.Growth, depending on the direction of the coder.
 func (c coder) codeGrowth(g *reaction.Growth) {
 	for _, additions := range []*[]reaction.Addition{&g.Pending, &g.Young} {
 		codec.List(c.Coder, additions, func(a *reaction.Addition) {
@@ -150,6 +152,8 @@ func (c coder) codeOccurrence(o *reaction.Occurrence) {
 	}
 }
 
+// codeRun encodes or decodes the run of a command, with its inner runs down to maxDepth. For formats before 5, it
+// derives the cause of a rule's run from the variables of that run.
 func (c coder) codeRun(r *commandRun) {
 	for _, s := range []*string{&r.id, &r.command, &r.caller, &r.ruleKey, &r.outsideID, &r.jobID} {
 		c.Text(s)

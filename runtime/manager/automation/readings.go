@@ -84,8 +84,9 @@ func (x *Engine) hasFailingProbe(i int32, now time.Time) bool {
 	return slices.ContainsFunc(x.samplesOf(i, now), func(s sample) bool { return s.keepsFailing() })
 }
 
-// trackSample adds a result to the history of its check, and raises an alarm for a lasting failure. It runs for each
-// report, so it neither looks at other instances nor changes the version of the application.
+// trackSample adds a result to the history of its check. For a lasting failure it raises rule.ProbeFailed, and emits an
+// alarm unless the check has a recent one. It runs for each report, so it neither reads other instances nor changes the
+// version of the application.
 func (x *Engine) trackSample(s *sample) {
 	i, found := x.Tree.Find(s.Path)
 	if !found { // A rule has removed the instance in this step.

@@ -266,6 +266,8 @@ func (s *Store) Export(files []File) error {
 	return nil
 }
 
+// exportFile writes an exported file atomically, or deletes it if f has no data. It creates missing folders, and leaves
+// a file with the same content untouched.
 func (s *Store) exportFile(f File) error {
 	name, err := s.exportPath(f.Name)
 	if err != nil {

@@ -92,6 +92,9 @@ type Store struct {
 // format is converted after a backup.
 func Open(dir string, o Options) (*Store, error) { return openWithMigrations(dir, o, migrations()) }
 
+// openWithMigrations opens or creates the store in dir, and initializes it with the given migrations. It locks the
+// database and writes the ID of this process to lockHolderFile. The error wraps ErrLocked if another process has the
+// lock.
 func openWithMigrations(dir string, o Options, steps []migration) (*Store, error) {
 	if o.History <= 0 {
 		o.History = 100_000

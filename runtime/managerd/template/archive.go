@@ -33,6 +33,9 @@ func Unpack(archive *zip.Reader, dir string) error {
 	return unpackWithLimits(archive, dir, MaxEntries, MaxUnpacked)
 }
 
+// unpackWithLimits extracts a zip archive into dir. entries limits the number of its entries, and bytes their total
+// extracted size. It refuses unsafe names, links, special files and duplicates, and leaves the files that it has
+// written before an error.
 func unpackWithLimits(archive *zip.Reader, dir string, entries int, bytes int64) error {
 	if len(archive.File) > entries {
 		return i18n.Errorf("the archive has %d entries, more than %d", len(archive.File), entries)

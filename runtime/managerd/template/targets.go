@@ -110,6 +110,8 @@ func InheritedTarget(g *model.Graph, targets []Target, component string) Target 
 	return Target{}
 }
 
+// readTarget reads and parses the properties file of a target. If a folder has the same name without .properties, it
+// becomes the Scripts of the target.
 func readTarget(fsys fs.FS, name string) (Target, error) {
 	text, _, err := textfile.Read(fsys, name)
 	if err != nil {

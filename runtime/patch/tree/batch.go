@@ -41,6 +41,8 @@ func (b *batch) Add(f patch.File, content io.Reader, size int64) {
 	b.recordOutcome(f.Path, b.apply(f, node{mode: f.Mode &^ fs.ModeType, content: content, size: size}))
 }
 
+// apply removes the path of f, or writes a link or the node n there, with the owner that f names. It fails if the path
+// is not absolute and clean. It returns errEqual, errMounted or errWritten for a path that it leaves unchanged.
 func (b *batch) apply(f patch.File, n node) (err error) {
 	switch {
 	case !path.IsAbs(f.Path) || path.Clean(f.Path) != f.Path || f.Path == "/":

@@ -81,6 +81,8 @@ func (t *Tree) originalPath(name string) string {
 // Begin starts a batch of changes.
 func (t *Tree) Begin() patch.Batch { return t.newBatch() }
 
+// newBatch starts a batch, for which it reads the current mount points and the lists of inherited files. If the mount
+// points cannot be read, the batch keeps that error and treats the root as mounted.
 func (t *Tree) newBatch() *batch {
 	b := &batch{Tree: t, inherited: map[string]bool{}, emptied: map[string]bool{}, owners: map[string]owner{}}
 	b.mounts, b.err = t.options.Mounts()
@@ -150,8 +152,9 @@ func (t *Tree) Reset(folder string) (changed bool, err error) {
 	return len(b.result.Changed) > 0, b.err
 }
 
-// dropOriginals finishes a reset by deleting the saved originals. The entries stay unless forget is set, because
-// engines list restored files as changed.
+// dropOriginals finishes a reset by rewriting the ledger and deleting the saved originals of names. It also removes the
+// file patch.Marker if no path has a change left to undo. The entries stay unless forget is set, because engines list
+// restored files as changed.
 func (t *Tree) dropOriginals(names []string, forget bool) error {
 	for _, name := range names {
 		if e, ok := t.ledger.entries[name]; !ok || forget {
@@ -179,8 +182,9 @@ func (t *Tree) dropOriginals(names []string, forget bool) error {
 	return cmp.Or(err, os.RemoveAll(path.Join(t.options.Dir, patch.Marker)))
 }
 
-// recordChange prepares a change of a path by saving its original and writing its entry. old is nil if the path is
-// missing now, and next is zero if it will be missing.
+// recordChange prepares a change of a path by writing its entry to the ledger. For the first change of the path, it
+// also creates the file patch.Marker, saves the original and records the folder. old is nil if the path is missing now,
+// and next is zero if it will be missing.
 func (t *Tree) recordChange(name string, old fs.FileInfo, next Stamp) error {
 	e := Entry{Path: name, Origin: t.ledger.entries[name].Origin, Stamps: [2]Stamp{next, stampOf(old)}}
 	if e.Origin != originSame {

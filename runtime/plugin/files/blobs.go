@@ -324,6 +324,7 @@ func (b *Blobs) evictOldest(keep string) error {
 	return err
 }
 
+// removeFile deletes a stored file from the disk, and subtracts its size from b.size. A missing file is not an error.
 func (b *Blobs) removeFile(f blobFile) error {
 	path := filepath.Join(b.dir, f.name)
 	info, err := os.Lstat(path)

@@ -152,6 +152,9 @@ func (p *Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	return p.simulate(ctx, c, c.Op)
 }
 
+// simulate pretends to run a recipe as the matching rule of the script describes: it prints the output, sleeps for the
+// duration, and returns a success or a failure. A rule can fail the first runs, or runs at random. The result is also a
+// failure if ctx ends during the sleep.
 func (p *Plugin) simulate(ctx context.Context, c *plugin.Call, op lifecycle.Operation) plugin.Result {
 	if p.options.Ran != nil {
 		p.options.Ran(c)

@@ -109,6 +109,8 @@ func (r *renderer) renderNodes(nodes []node) error {
 	return nil
 }
 
+// renderNode appends the output of one node of a template, including its children, to r.out. It escapes variables with
+// r.Escape, unless that is nil or the tag is unescaped.
 func (r *renderer) renderNode(n *node) error {
 	switch n.kind {
 	case literalNode:
@@ -173,6 +175,8 @@ func (r *renderer) renderWith(value any, nodes []node) error {
 	return err
 }
 
+// renderPartial appends the output of the partial that n names to r.out, indented like its tag. It loads and parses a
+// partial only once for each indentation, and fails if partials are nested deeper than maxDepth.
 func (r *renderer) renderPartial(n *node) error {
 	r.depth++
 	if r.depth > maxDepth {

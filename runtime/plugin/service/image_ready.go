@@ -106,8 +106,9 @@ func (r *readiness) recordCheck(age time.Duration, err error, counts bool) {
 	}
 }
 
-// evaluate takes an observation into account, and returns the state of the program and the reason why it is not ready.
-// The state is 0 while the program may still be starting.
+// evaluate returns the state of the program after the observation o, and the reason why it is not ready. The state is 0
+// while the program may still be starting. It decides by the health check, else by the ports, else by the age and idle
+// time of the process, and records in r that the program was ready or its port closed.
 func (r *readiness) evaluate(o observation) (agent.ServiceState, error) {
 	p := r.program
 	switch {

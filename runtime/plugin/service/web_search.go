@@ -195,8 +195,9 @@ func (s *webSearch) chooseEndpoint(o observation) {
 	}
 }
 
-// evaluate takes an observation into account, and returns the state of the program and the reason why it is not ready.
-// The state is 0 while the program may still be starting.
+// evaluate returns the state of the web program after the observation o, and the reason why it is not ready. The state
+// is 0 while the program may still be starting, and ServiceUnready when its port or its response is overdue. It records
+// in s when the program starts or stops serving.
 func (s *webSearch) evaluate(o observation) (agent.ServiceState, error) {
 	var overdue bool
 	var err error

@@ -163,6 +163,8 @@ func (c *connection) readCounts() counts {
 	return parseMetrics(string(text))
 }
 
+// fetchMetrics requests the server metrics over an open connection with HTTP, and returns the body of the response. It
+// sets the deadline of the connection to Timeout, reads at most 16 MiB, and fails for a status other than 200.
 func fetchMetrics(socket net.Conn) ([]byte, error) {
 	const maxBytes = 16 << 20
 	_ = socket.SetDeadline(time.Now().Add(Timeout)) // the write reports a closed socket

@@ -52,6 +52,9 @@ type metric struct {
 	counters counters
 }
 
+// measure reads a page of Prometheus metrics, and returns one measurement for each selected series, or a single one for
+// an aggregate. With a rate or an increase, it records the counters in m, and returns nothing while their growth is not
+// known. It fails if the metric is missing, or if a gauge selects several series without an aggregate.
 func (m *metric) measure(now time.Time, page io.Reader) (all []probe.Measurement, err error) {
 	series, declared, err := readSamples(page, m.Name)
 	if err != nil {
@@ -194,6 +197,8 @@ type sample struct {
 	line   string
 }
 
+// parseSample parses one line of the Prometheus text format into its name, labels and value. It ignores what follows
+// the value, such as a timestamp.
 func parseSample(line string) (s sample, err error) {
 	problem := fmt.Errorf("not a line of metrics: %s", line)
 

@@ -71,6 +71,8 @@ func (f *brokerFixture) openClient(t *testing.T, id bus.Identity, l bus.Listener
 	return c
 }
 
+// publish sends a raw body to a target over a connection of its own, and waits for the broker's confirmation. It fails
+// the test if the broker refuses the message.
 func (f *brokerFixture) publish(t *testing.T, domain string, to message.Target, body []byte) {
 	t.Helper()
 
@@ -97,6 +99,7 @@ func (f *brokerFixture) publish(t *testing.T, domain string, to message.Target, 
 	}
 }
 
+// deadLetterReasons connects to the broker, and returns the reasons of up to 1000 dead letters of a domain.
 func (f *brokerFixture) deadLetterReasons(t *testing.T, domain string) []string {
 	t.Helper()
 
@@ -125,6 +128,8 @@ type fakeNetwork struct {
 	open map[bus.Identity]map[net.Conn]bool
 }
 
+// dialer returns a dial function that opens real connections and records them under id, so that the test can cut them.
+// The function fails while the network is down.
 func (g *fakeNetwork) dialer(id bus.Identity) func(context.Context, string, string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		g.mu.Lock()

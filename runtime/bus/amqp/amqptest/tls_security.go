@@ -31,6 +31,7 @@ type authority struct {
 	pem  string
 }
 
+// newAuthority generates a key and a self-signed CA certificate, which is valid from two days ago until tomorrow.
 func newAuthority(t *testing.T) *authority {
 	t.Helper()
 

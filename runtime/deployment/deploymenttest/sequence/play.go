@@ -62,6 +62,8 @@ func (p *Player) Play(t testing.TB, steps []Step) {
 	}
 }
 
+// execute performs one step, which edits the project, deploys it, rolls it back, kills a process or takes the lab down.
+// A deployment that reports its failure does not fail the test.
 func (p *Player) execute(t testing.TB, step Step) {
 	t.Helper()
 

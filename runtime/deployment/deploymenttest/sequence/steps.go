@@ -60,6 +60,8 @@ func Generate(seed uint64, episodes int) []Step {
 
 type generator struct{ *rand.Rand }
 
+// episode returns a random short sequence of related steps, such as an edit, an interrupted deployment, another edit
+// and a complete deployment.
 func (g generator) episode() []Step {
 	switch g.IntN(10) {
 	case 0:
