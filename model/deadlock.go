@@ -52,12 +52,9 @@ func (g *Graph) Deadlocks(counts []int32) []Deadlock {
 
 // The states of a component during the search.
 const (
-	// stateAbsent means that the component has no instance.
-	stateAbsent uint8 = iota
-	// stateWaiting means that a start condition of the component is not met.
-	stateWaiting
-	// stateHopeless means that no component exports what the component needs, which another finding reports.
-	stateHopeless
+	stateAbsent   uint8 = iota // The component has no instance.
+	stateWaiting               // One of its start conditions is not met.
+	stateHopeless              // No component exports what it needs, which another finding reports.
 	stateStarted
 )
 
