@@ -15,7 +15,7 @@ type Outbox struct {
 	done   chan struct{}
 }
 
-// queuedFrame is a frame that waits to be written. A newer frame with the same key replaces it.
+// queuedFrame is a frame that waits for the writer. A newer frame with the same key replaces it.
 type queuedFrame struct {
 	key   string
 	frame []byte
