@@ -88,7 +88,9 @@ func (s site) cluster(t testing.TB) story.Cluster {
 	}
 }
 
-func TestStory(t *testing.T) { story.Run(t, newSite(t, clustertest.NewKubernetes(t)).cluster(t)) }
+func TestStoryOnKubernetes(t *testing.T) {
+	story.Run(t, newSite(t, clustertest.NewKubernetes(t)).cluster(t))
+}
 
 func TestImages(t *testing.T) {
 	s := newSite(t, clustertest.NewKubernetes(t))
