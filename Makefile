@@ -45,7 +45,7 @@ CATALOGUE := ./model/diag
 .DEFAULT_GOAL := help
 .PHONY: help env build run test e2e e2e-setup soak test-kills test-kubernetes test-openstack check fmt fmt-check vet staticcheck race stories shell java fresh
 .PHONY: compile compile-race screenshots bench bench-compare contest fuzz golden generate audit dist try-package clean
-.PHONY: tidy-check workflows coverage linux-programs cross stand-ins remove-stand-ins try-projects
+.PHONY: tidy-check workflows coverage linux-programs cross cross-types stand-ins remove-stand-ins try-projects
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -67,6 +67,11 @@ cross: ## see that roboconf builds for macOS and Windows; without optimisation, 
 		GOOS=$${system%/*} GOARCH=$${system#*/} $(BUILD) -gcflags='all=-N -l -dwarf=false' -o bin/cross/ ./cmd/... || exit 1; \
 	done
 
+cross-types: ## the quick form of make cross: check the types for macOS and Windows, without building
+	go build -o bin/typecheck ./internal/testing/typecheck
+	GOOS=darwin GOARCH=arm64 bin/typecheck ./cmd/...
+	GOOS=windows GOARCH=amd64 bin/typecheck ./cmd/...
+
 compile: build ## compile the tests into the build cache, without running them
 	go list -export -test ./... >/dev/null
 
@@ -77,8 +82,12 @@ run: ## build, and open the workbench on samples/lamp; without a terminal, simul
 	@rm -f bin/roboconf*-linux-*
 	@tools/run.sh $(STAMP_WITH_SOURCE)
 
-# Tests and their linker trade memory for time.
+# Tests, their linker and the linters trade memory for time.
 test race stories: export GOGC ?= 400
+staticcheck: export GOGC ?= 200
+# The compiler collects its garbage only near this limit, which only the largest packages reach.
+compile compile-race vet: export GOGC = off
+compile compile-race vet: export GOMEMLIMIT ?= 2GiB
 
 test: ## run the tests that need only Go
 	$(TESTRUN) $(or $(PACKAGES),$(ALL)) -- $(if $(FULL),,-short) $(TESTFLAGS)
