@@ -1,5 +1,7 @@
-// Command typecheck checks the types of packages and of everything that they import, for the system that GOOS and
-// GOARCH name. It generates no code, so it takes a small part of the time of a build for that system.
+// Command typecheck checks the types of packages for another system.
+//
+// GOOS and GOARCH name the system. The check includes everything that the packages import. It generates no code, so it
+// takes a small part of the time of a build.
 //
 //	typecheck PACKAGE...
 package main
