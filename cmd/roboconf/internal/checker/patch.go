@@ -34,6 +34,11 @@ func (m *fixer) writePatch() error {
 		}
 
 		before, err := os.ReadFile(filepath.Join(m.workspace.Dir(), filepath.FromSlash(name)))
+		isNew := os.IsNotExist(err)
+		if err != nil && !isNew {
+			return err
+		}
+
 		after := []byte(doc.Text)
 		if !slices.Contains(m.recoded, name) {
 			after, _ = m.workspace.Form(name).Encode(doc.Text)
@@ -44,7 +49,7 @@ func (m *fixer) writePatch() error {
 			to:     m.displayPath(name),
 			before: string(before),
 			after:  string(after),
-			isNew:  os.IsNotExist(err),
+			isNew:  isNew,
 		}
 
 		if to, moved := moves[name]; moved {
