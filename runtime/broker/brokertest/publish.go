@@ -139,7 +139,8 @@ func checkProperties(t *testing.T, b *bench) {
 	}
 
 	publishConfirmed(t, ch, "", q, want)
-	d := nextDelivery(t, consume(t, ch, q))
+	deliveries := consume(t, ch, q)
+	d := nextDelivery(t, deliveries)
 	got := amqp.Publishing{
 		ContentType:     d.ContentType,
 		ContentEncoding: d.ContentEncoding,
@@ -177,8 +178,8 @@ func checkProperties(t *testing.T, b *bench) {
 		t.Fatal(err)
 	}
 
-	bare, ok, err := b.openChannel(t).Get(q, true)
-	if err == nil && ok && (bare.ContentType != "" || bare.Headers != nil || !bare.Timestamp.IsZero()) {
+	bare := nextDelivery(t, deliveries)
+	if string(bare.Body) != "bare" || bare.ContentType != "" || bare.Headers != nil || !bare.Timestamp.IsZero() {
 		t.Errorf("a bare message has %+v", bare)
 	}
 }
