@@ -8,6 +8,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -54,8 +55,11 @@ func main() {
 		strictSkips:        os.Getenv(testenv.Env) != "",
 		showTimes:          *times,
 		goTest: func(events io.Writer, packages []string, more ...string) error {
-			return tool.run(events, os.Stderr, "test",
-				slices.Concat([]string{"-json", "-vet=off"}, packages, flags, more)...)
+			cmd := tool.command("test", slices.Concat([]string{"-json", "-vet=off"}, packages, flags, more))
+			cmd.Stdout = events
+			cmd.Stderr = os.Stderr
+
+			return cmd.Run()
 		},
 	}
 
@@ -87,8 +91,12 @@ type goTool struct {
 // time limits.
 func (g goTool) compile(packages []string) error {
 	var messages strings.Builder
-	err := g.run(io.Discard, io.MultiWriter(os.Stderr, &messages),
-		"list", slices.Concat([]string{"-export", "-test"}, packages)...)
+	cmd := g.command("list", slices.Concat([]string{"-export", "-test"}, packages))
+	cmd.Stderr = io.MultiWriter(os.Stderr, &messages)
+	// The compiler collects its garbage only near this limit, which only the largest packages reach.
+	cmd.Env = append(cmd.Environ(), "GOGC=off", "GOMEMLIMIT="+cmp.Or(os.Getenv("GOMEMLIMIT"), "2GiB"))
+
+	err := cmd.Run()
 	for _, text := range []string{"matched no packages", "is not in std", "build constraints exclude all"} {
 		if strings.Contains(messages.String(), text) {
 			return errors.New("each word of PACKAGES begins with ./, and those below ./e2e are for make e2e")
@@ -102,8 +110,8 @@ func (g goTool) compile(packages []string) error {
 	return nil
 }
 
-// run runs a subcommand of go with the build flags of g.
-func (g goTool) run(stdout, stderr io.Writer, subcommand string, args ...string) error {
+// command returns a subcommand of go with the build flags of g.
+func (g goTool) command(subcommand string, args []string) *exec.Cmd {
 	cmd := exec.Command("go", subcommand, "-tags="+g.tags)
 	if g.race {
 		// The detector needs cgo. Without GORACE, each process waits for a second before it exits (Data Race Detector,
@@ -113,8 +121,6 @@ func (g goTool) run(stdout, stderr io.Writer, subcommand string, args ...string)
 	}
 
 	cmd.Args = append(cmd.Args, args...)
-	cmd.Stdout = stdout
-	cmd.Stderr = stderr
 
-	return cmd.Run()
+	return cmd
 }
