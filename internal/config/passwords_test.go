@@ -1,9 +1,10 @@
-package config
+package config_test
 
 import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/model/properties"
 )
 
@@ -15,12 +16,13 @@ func TestAPlainPasswordIsAWarning(t *testing.T) {
 		"tokenLife = 60":          0,
 		"secret = true":           0,
 	} {
-		e, err := ReadEnvironment(fstest.MapFS{
-			Path(Environments, "prod"): {Data: []byte("target = here\nexport./vm/db.Db." + line)},
-			Path(Targets, "here"):      {Data: []byte("handler = local")},
+		e, err := config.ReadEnvironment(fstest.MapFS{
+			config.Path(config.Environments, "prod"): {Data: []byte("target = here\nexport./vm/db.Db." + line)},
+			config.Path(config.Targets, "here"):      {Data: []byte("handler = local")},
 		}, "prod")
 
-		if err != nil || len(e.Problems) != want || properties.Err(e.Problems) != nil || e.ErrOf(ExportPrefix) != nil {
+		if err != nil || len(e.Problems) != want ||
+			properties.Err(e.Problems) != nil || e.ErrOf(config.ExportPrefix) != nil {
 			t.Errorf("%s: %v, %v", line, e.Problems, err)
 		}
 	}

@@ -1,4 +1,4 @@
-package config
+package config_test
 
 import (
 	"maps"
@@ -8,6 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/model/properties"
 )
 
@@ -24,25 +25,25 @@ func FuzzAnyValueIsReadBack(f *testing.F) {
 	f.Fuzz(func(t *testing.T, value string) {
 		invisible := func(r rune) bool { return r > unicode.MaxASCII && !unicode.IsPrint(r) }
 		if !utf8.ValidString(value) || strings.ContainsRune(value, 0) ||
-			(strings.ContainsFunc(value, invisible) && !CanStore(value)) {
+			(strings.ContainsFunc(value, invisible) && !config.CanStore(value)) {
 			return // roboconf config refuses it
 		}
 
 		const before = "# kept\nenv.a = 1\n"
-		v := Variable{"Web", "a.b"}
-		text := SetVariable(SetVariable(before, v, "old"), v, value)
-		read, err := ReadLab(fstest.MapFS{LabFile: {Data: []byte(text)}})
+		v := config.Variable{Component: "Web", Name: "a.b"}
+		text := config.SetVariable(config.SetVariable(before, v, "old"), v, value)
+		read, err := config.ReadLab(fstest.MapFS{config.LabFile: {Data: []byte(text)}})
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		want := Variables{v: value, {Name: "a"}: "1"}
-		if got := VariablesIn(read.File); !maps.Equal(got, want) || len(read.Problems) > 0 {
+		want := config.Variables{v: value, {Name: "a"}: "1"}
+		if got := config.VariablesIn(read.File); !maps.Equal(got, want) || len(read.Problems) > 0 {
 			t.Errorf("%q was read from %q as %q, with %v", value, text, got, read.Problems)
 		}
 
-		if !maps.Equal(VariablesIn(properties.Parse(properties.Format(text))), want) ||
-			UnsetVariable(text, v) != before {
+		if !maps.Equal(config.VariablesIn(properties.Parse(properties.Format(text))), want) ||
+			config.UnsetVariable(text, v) != before {
 			t.Errorf("fmt or unset damages %q", text)
 		}
 	})

@@ -1,4 +1,4 @@
-package scalar
+package scalar_test
 
 import (
 	"errors"
@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/roboconf/workbench/model/scalar"
 )
 
 const day = 24 * time.Hour
@@ -19,7 +21,7 @@ var durations = map[string]time.Duration{
 
 func TestDuration(t *testing.T) {
 	for text, want := range durations {
-		if got, err := Duration(text); got != want || err != nil {
+		if got, err := scalar.Duration(text); got != want || err != nil {
 			t.Errorf("Duration(%q) = %v, %v; want %v", text, got, err, want)
 		}
 	}
@@ -31,7 +33,7 @@ func TestSecondsNeedNoUnit(t *testing.T) {
 		"1.5": 1500 * time.Millisecond,
 		"1 D": day,
 	} {
-		if got, err := Seconds(text); got != want || err != nil {
+		if got, err := scalar.Seconds(text); got != want || err != nil {
 			t.Errorf("Seconds(%q) = %v, %v; want %v", text, got, err, want)
 		}
 	}
@@ -39,7 +41,7 @@ func TestSecondsNeedNoUnit(t *testing.T) {
 
 func TestLeading(t *testing.T) {
 	for text, want := range map[string]int{"1 h 30min every 5s": 3, "5s 3 times": 1, "5 apples": 0, "": 0} {
-		if _, n := Leading(strings.Fields(text)); n != want {
+		if _, n := scalar.Leading(strings.Fields(text)); n != want {
 			t.Errorf("Leading(%q) takes %d words, want %d", text, n, want)
 		}
 	}
@@ -48,7 +50,7 @@ func TestLeading(t *testing.T) {
 func TestBool(t *testing.T) {
 	values := map[string]bool{"true": true, " TRUE": true, "tRue": true, "1": true, "False": false, "0": false}
 	for text, want := range values {
-		if got, err := Bool(text); got != want || err != nil {
+		if got, err := scalar.Bool(text); got != want || err != nil {
 			t.Errorf("Bool(%q) = %v, %v; want %v", text, got, err, want)
 		}
 	}
@@ -56,7 +58,7 @@ func TestBool(t *testing.T) {
 
 func TestNumber(t *testing.T) {
 	for text, want := range map[string]float64{"20": 20, " 0.0228 ": 0.0228, "-1": -1, "1e3": 1000} {
-		if got, err := Number(text); got != want || err != nil {
+		if got, err := scalar.Number(text); got != want || err != nil {
 			t.Errorf("Number(%q) = %v, %v; want %v", text, got, err, want)
 		}
 	}
@@ -72,22 +74,30 @@ func errorOf[T any](parse func(string) (T, error)) func(string) error {
 func TestErrorsNameTheCause(t *testing.T) {
 	for _, c := range []struct {
 		parse  func(string) error
-		causes map[string]Cause
+		causes map[string]scalar.Cause
 	}{
-		{errorOf(Duration), map[string]Cause{
-			"": NotDuration, "soon": NotDuration, "1.2.3s": NotDuration, "5": NoUnit, "1h30": NoUnit, "1 000s": NoUnit,
-			"1 month": UnknownUnit, "1y": UnknownUnit, "1,5h": Comma, "-1s": Negative, `"8h"`: Quoted, "“8h”": Quoted,
-			"8h # night": Comment, "99999w": TooLong, "200000000000000000000s": TooLong, "15000w15000w": TooLong,
+		{errorOf(scalar.Duration), map[string]scalar.Cause{
+			"": scalar.NotDuration, "soon": scalar.NotDuration, "1.2.3s": scalar.NotDuration,
+			"5": scalar.NoUnit, "1h30": scalar.NoUnit, "1 000s": scalar.NoUnit,
+			"1 month": scalar.UnknownUnit, "1y": scalar.UnknownUnit,
+			"1,5h": scalar.Comma, "-1s": scalar.Negative,
+			`"8h"`: scalar.Quoted, "“8h”": scalar.Quoted, "8h # night": scalar.Comment,
+			"99999w": scalar.TooLong, "200000000000000000000s": scalar.TooLong, "15000w15000w": scalar.TooLong,
 		}},
-		{errorOf(Seconds), map[string]Cause{"-1": Negative, "1e300": TooLong, "NaN": NotDuration, "Inf": NotDuration}},
-		{errorOf(Bool), map[string]Cause{"": NotBool, "no": NotBool, `"false"`: Quoted, "false # holidays": Comment}},
-		{errorOf(Number), map[string]Cause{
-			"": NotNumber, "NaN": NotNumber, "-Inf": NotNumber, "infinity": NotNumber, "0,0228": Comma, "1 000": Comma,
-			"200 EUR": TrailingText, "80%": TrailingText, "3 # cost": Comment, "'3'": Quoted,
+		{errorOf(scalar.Seconds), map[string]scalar.Cause{
+			"-1": scalar.Negative, "1e300": scalar.TooLong, "NaN": scalar.NotDuration, "Inf": scalar.NotDuration,
+		}},
+		{errorOf(scalar.Bool), map[string]scalar.Cause{
+			"": scalar.NotBool, "no": scalar.NotBool, `"false"`: scalar.Quoted, "false # holidays": scalar.Comment,
+		}},
+		{errorOf(scalar.Number), map[string]scalar.Cause{
+			"": scalar.NotNumber, "NaN": scalar.NotNumber, "-Inf": scalar.NotNumber, "infinity": scalar.NotNumber,
+			"0,0228": scalar.Comma, "1 000": scalar.Comma,
+			"200 EUR": scalar.TrailingText, "80%": scalar.TrailingText, "3 # cost": scalar.Comment, "'3'": scalar.Quoted,
 		}},
 	} {
 		for text, want := range c.causes {
-			var e *Error
+			var e *scalar.Error
 			if err := c.parse(text); !errors.As(err, &e) || e.Cause != want || want.String() == "" {
 				t.Errorf("%q: got %v, want the cause %q", text, err, want)
 			}
@@ -101,20 +111,20 @@ func FuzzScalar(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, text string) {
-		d, err := Duration(text)
+		d, err := scalar.Duration(text)
 		if std, stdErr := time.ParseDuration(text); stdErr == nil && std >= 0 && (err != nil || d != std) {
 			t.Errorf("Duration(%q) = %v, %v; time.ParseDuration gives %v", text, d, err, std)
 		}
 
-		if again, err := Duration(d.String()); d < 0 || again != d {
+		if again, err := scalar.Duration(d.String()); d < 0 || again != d {
 			t.Errorf("Duration(%q) = %v, which is read as %v, %v", text, d, again, err)
 		}
 
-		if s, _ := Seconds(text); s < 0 {
+		if s, _ := scalar.Seconds(text); s < 0 {
 			t.Errorf("Seconds(%q) = %v", text, s)
 		}
 
-		if n, _ := Number(text); math.IsNaN(n) || math.IsInf(n, 0) {
+		if n, _ := scalar.Number(text); math.IsNaN(n) || math.IsInf(n, 0) {
 			t.Errorf("Number(%q) = %v", text, n)
 		}
 	})
