@@ -21,11 +21,13 @@ func tiers() Graph {
 			{ID: "db", Parent: "back"},
 			{ID: "cache", Parent: "back"},
 		},
-		Edges: []Edge{{
-			"web", "app1", "App", false,
-		}, {
-			"web", "app2", "App", false,
-		}, {"app1", "db", "DB", false}, {"app2", "db", "DB", false}, {"app1", "cache", "Cache", true}},
+		Edges: []Edge{
+			{"web", "app1", "App", false},
+			{"web", "app2", "App", false},
+			{"app1", "db", "DB", false},
+			{"app2", "db", "DB", false},
+			{"app1", "cache", "Cache", true},
+		},
 	}
 }
 

@@ -164,9 +164,12 @@ func armsAt(at, first, last int, back, forth Arms) Arms {
 func (c *painter) paintBorder(i int, r cell.Rect) {
 	x := r.X + r.W - 1
 	y := r.Y + r.H - 1
-	for _, l := range [...]Line{{
-		r.X, r.Y, x, r.Y, false,
-	}, {r.X, y, x, y, false}, {r.X, r.Y, r.X, y, false}, {x, r.Y, x, y, false}} {
+	for _, l := range [...]Line{
+		{r.X, r.Y, x, r.Y, false},
+		{r.X, y, x, y, false},
+		{r.X, r.Y, r.X, y, false},
+		{x, r.Y, x, y, false},
+	} {
 		c.visitLine(l, func(x *paintedCell, a Arms) {
 			x.box = int32(i + 1)
 			x.arms = x.arms | a

@@ -307,11 +307,11 @@ func buildCommand(kind builderKind, host string, build Build, tag string) (comma
 	}
 
 	for _, flag := range [][2]string{
-		{
-			"tag", tag,
-		}, {
-			"file", build.Dockerfile,
-		}, {"target", build.Target}, {"network", build.Network}, {"platform", build.Platform},
+		{"tag", tag},
+		{"file", build.Dockerfile},
+		{"target", build.Target},
+		{"network", build.Network},
+		{"platform", build.Platform},
 	} {
 		if flag[1] != "" {
 			command = append(command, "--"+flag[0]+"="+flag[1])

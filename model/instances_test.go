@@ -236,9 +236,13 @@ func TestNamePatterns(t *testing.T) {
 		}
 	}
 
-	for _, c := range [][3]string{{
-		"A", "x", "A.x",
-	}, {"A", "A.x", "A.x"}, {"A", "A", "A.A"}, {"A", "Ab.x", "A.Ab.x"}, {"A", "B.x", "A.B.x"}} {
+	for _, c := range [][3]string{
+		{"A", "x", "A.x"},
+		{"A", "A.x", "A.x"},
+		{"A", "A", "A.A"},
+		{"A", "Ab.x", "A.Ab.x"},
+		{"A", "B.x", "A.B.x"},
+	} {
 		if got := model.FullName(c[0], c[1]); got != c[2] {
 			t.Errorf("%s of %s: %s, want %s", c[1], c[0], got, c[2])
 		}

@@ -214,11 +214,9 @@ func TestBothChangedTheSameLine(t *testing.T) {
 		action string
 		want   []string
 	}{
-		{
-			"keep my version", []string{"# mine"},
-		}, {
-			"use the version on disk", []string{"# theirs"},
-		}, {"merge with conflict markers", []string{"# mine", "# theirs", "<<<<<<<"}},
+		{"keep my version", []string{"# mine"}},
+		{"use the version on disk", []string{"# theirs"}},
+		{"merge with conflict markers", []string{"# mine", "# theirs", "<<<<<<<"}},
 	} {
 		p := sit(t, "lamp", 120, 40)
 		p.Type("# mine\n")

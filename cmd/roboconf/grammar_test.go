@@ -81,9 +81,9 @@ func TestSuggestedCommandsExist(t *testing.T) {
 // Mistakes in the arguments are told before anything is looked for.
 func TestWrongArgumentsOfCloudCommands(t *testing.T) {
 	for _, tt := range []struct{ args, want string }{
-		{
-			"orphans --format xml", "unknown format",
-		}, {"drift --format xml", "unknown format"}, {"doctor shop", "roboconf doctor shop --at NAME"},
+		{"orphans --format xml", "unknown format"},
+		{"drift --format xml", "unknown format"},
+		{"doctor shop", "roboconf doctor shop --at NAME"},
 	} {
 		var said strings.Builder
 		code := run(strings.Fields(tt.args), cli.Streams{In: strings.NewReader(""), Out: &said, Err: &said})

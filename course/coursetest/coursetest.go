@@ -47,9 +47,10 @@ func Solution(e *course.Exercise, lang diag.Language) []Instruction {
 	}
 
 	write := func(file string) []Instruction {
-		return []Instruction{{
-			Open, strings.TrimPrefix(file, "roboconf/"),
-		}, {Paste, locale.File(lang, e.Solution[file])}}
+		return []Instruction{
+			{Open, strings.TrimPrefix(file, "roboconf/")},
+			{Paste, locale.File(lang, e.Solution[file])},
+		}
 	}
 
 	var all []Instruction

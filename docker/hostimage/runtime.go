@@ -135,9 +135,11 @@ func (a *archive) writeBaseFiles() error {
 		}
 	}
 
-	for _, f := range [][2]string{{
-		"root/.profile", "dot.profile",
-	}, {"root/.bashrc", "dot.bashrc"}, {"etc/motd", "motd"}} {
+	for _, f := range [][2]string{
+		{"root/.profile", "dot.profile"},
+		{"root/.bashrc", "dot.bashrc"},
+		{"etc/motd", "motd"},
+	} {
 		text, err := os.ReadFile(filepath.Join(a.host.root, "usr/share/base-files", f[1]))
 		if err == nil {
 			err = a.writeTextFile(f[0], string(text), 0o644)

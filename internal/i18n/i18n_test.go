@@ -75,9 +75,10 @@ type (
 
 func TestJSONKeepsItsFieldsAndAddsTheValues(t *testing.T) {
 	text := Textf("%s waits for %s", "/vm", Join(", ", "its turn", Raw("db")))
-	sent := []answer{{
-		step{text}, []step{{"done"}, {Raw("x")}}, map[string]Text{"/vm": text}, &answer{step: step{text}},
-	}, {}}
+	sent := []answer{
+		{step{text}, []step{{"done"}, {Raw("x")}}, map[string]Text{"/vm": text}, &answer{step: step{text}}},
+		{},
+	}
 	data, err := Marshal(sent)
 	if err != nil {
 		t.Fatal(err)

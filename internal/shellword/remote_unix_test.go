@@ -10,9 +10,10 @@ import (
 
 // Login shells pass on the same words. Those that this host lacks are covered by the characters of the line.
 func TestRemote(t *testing.T) {
-	for _, words := range [][]string{{
-		"a b", "it's", "", "$HOME", "a=b", "%1",
-	}, {"if ! x\nthen", `\n\\ \0041 %s`, "it's", "é\n"}} {
+	for _, words := range [][]string{
+		{"a b", "it's", "", "$HOME", "a=b", "%1"},
+		{"if ! x\nthen", `\n\\ \0041 %s`, "it's", "é\n"},
+	} {
 		line := Remote(append([]string{"printf", "%s|"}, words...)...)
 		if strings.ContainsAny(line, "\n!") || strings.Contains(line, `\\`) {
 			t.Errorf("tcsh or fish would read %q differently", line)

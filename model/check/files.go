@@ -91,9 +91,10 @@ func checkEntryFiles(s *checker) (found []diag.Problem) {
 		return nil
 	}
 
-	for _, entry := range []struct{ key, dir string }{{
-		load.KeyGraphEntry, "graph",
-	}, {load.KeyInstanceEntry, "instances"}} {
+	for _, entry := range []struct{ key, dir string }{
+		{load.KeyGraphEntry, "graph"},
+		{load.KeyInstanceEntry, "instances"},
+	} {
 		e, _ := s.result.Descriptor.Key(entry.key)
 		root := path.Join(s.result.Base, entry.dir)
 		if e.Value == "" {

@@ -205,9 +205,9 @@ func TestServiceFailsToStart(t *testing.T) {
 func TestServiceCrashes(t *testing.T) {
 	x := newSite(t, site(1, "serve", "80")).started(server, page)
 	for n, c := range []struct{ ran, pause time.Duration }{
-		{
-			time.Second, 250 * time.Millisecond,
-		}, {time.Second, 500 * time.Millisecond}, {time.Minute, 250 * time.Millisecond},
+		{time.Second, 250 * time.Millisecond},
+		{time.Second, 500 * time.Millisecond},
+		{time.Minute, 250 * time.Millisecond},
 	} {
 		x.wait(c.ran)
 		x.request(other, lifecycle.DeployedStopped)

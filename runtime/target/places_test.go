@@ -11,9 +11,11 @@ func TestPlaces(t *testing.T) {
 	Put(environment, "@VM", map[string]string{"handler": "of VM"})
 	Put(environment, "/back end (1)", map[string]string{"handler": "own"})
 
-	for _, tt := range []struct{ path, component, want string }{{
-		"/a", "Other", "general",
-	}, {"/a", "VM", "of VM"}, {"/back end (1)", "VM", "own"}} {
+	for _, tt := range []struct{ path, component, want string }{
+		{"/a", "Other", "general"},
+		{"/a", "VM", "of VM"},
+		{"/back end (1)", "VM", "own"},
+	} {
 		if got := For(environment, tt.path, tt.component); !maps.Equal(got, map[string]string{"handler": tt.want}) {
 			t.Errorf("%+v: %q", tt, got)
 		}

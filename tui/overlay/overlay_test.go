@@ -389,13 +389,12 @@ func TestPageScrollsCopiesCloses(t *testing.T) {
 func leader() *Leader {
 	var actions []pane.Action
 	for _, a := range []struct{ key, title, off string }{
-		{
-			"1", "Design", "",
-		}, {
-			"2", "Run", "",
-		}, {
-			"space", "Pause", "nothing is running",
-		}, {"+", "Faster", "nothing is running"}, {"q", "Quit", ""}, {"w", "A title that is much too long for it", ""},
+		{"1", "Design", ""},
+		{"2", "Run", ""},
+		{"space", "Pause", "nothing is running"},
+		{"+", "Faster", "nothing is running"},
+		{"q", "Quit", ""},
+		{"w", "A title that is much too long for it", ""},
 	} {
 		actions = append(actions, pane.Action{
 			Key:   a.key,
@@ -410,11 +409,12 @@ func leader() *Leader {
 
 func TestLeader(t *testing.T) {
 	for _, tt := range []struct{ key, want string }{
-		{
-			"1", "Design",
-		}, {
-			"q", "Quit",
-		}, {"space", "Pause: nothing is running"}, {"+", "Faster: nothing is running"}, {"x", ""}, {"esc", ""},
+		{"1", "Design"},
+		{"q", "Quit"},
+		{"space", "Pause: nothing is running"},
+		{"+", "Faster: nothing is running"},
+		{"x", ""},
+		{"esc", ""},
 	} {
 		intents, done := keys(leader(), tt.key)
 		if told(intents) != tt.want || !done {
@@ -450,10 +450,12 @@ func TestScreens(t *testing.T) {
 			"help":   Help(contexts()),
 			"leader": leader(),
 			"why": NewPage("Why is /app/guestbook so?", []Line{
-				{Text: "/app/guestbook is unresolved."}, {
+				{Text: "/app/guestbook is unresolved."},
+				{
 					Text: "It waits for MySQL, which /back/mysql could give once it is started, and for nothing else " +
 						"at all, as far as anybody can see.",
-				}, {Text: "→ start /back/mysql", Heading: true},
+				},
+				{Text: "→ start /back/mysql", Heading: true},
 			}),
 		}
 	}

@@ -948,11 +948,10 @@ func TestOutlineFoldsHintsLensesLinks(t *testing.T) {
 			}
 
 			for _, x := range [][2]string{
-				{
-					strings.Join(folds, "; "), c.folds,
-				}, {
-					strings.Join(hints, "; "), c.hints,
-				}, {strings.Join(lenses, "; "), c.lenses}, {strings.Join(links, "; "), c.links},
+				{strings.Join(folds, "; "), c.folds},
+				{strings.Join(hints, "; "), c.hints},
+				{strings.Join(lenses, "; "), c.lenses},
+				{strings.Join(links, "; "), c.links},
 			} {
 				if x[0] != x[1] {
 					t.Errorf("got %q, want %q", x[0], x[1])

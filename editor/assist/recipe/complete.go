@@ -39,13 +39,13 @@ var variableSyntaxes = map[recipe.Language][]variableSyntax{
 	recipe.Shell:    {{"${", "}"}, {"$", ""}},
 	recipe.Template: {{"${", "}"}, {"$", ""}},
 	recipe.Python: {
-		{
-			`os.environ.get("`, `"`,
-		}, {
-			`os.environ.get('`, `'`,
-		}, {
-			`os.environ["`, `"]`,
-		}, {`os.environ['`, `']`}, {`os.getenv("`, `"`}, {`os.getenv('`, `'`}, {`environ["`, `"]`},
+		{`os.environ.get("`, `"`},
+		{`os.environ.get('`, `'`},
+		{`os.environ["`, `"]`},
+		{`os.environ['`, `']`},
+		{`os.getenv("`, `"`},
+		{`os.getenv('`, `'`},
+		{`environ["`, `"]`},
 	},
 	recipe.Perl: {{`$ENV{"`, `"}`}, {`$ENV{'`, `'}`}, {`$ENV{`, `}`}},
 	recipe.Ruby: {{`ENV["`, `"]`}, {`ENV['`, `']`}, {`ENV.fetch("`, `"`}, {`ENV.fetch('`, `'`}},

@@ -507,9 +507,11 @@ func TestOutlineLensesLinks(t *testing.T) {
 			links = append(links, l.Span.Of(text)+" > "+l.Target)
 		}
 
-		for _, x := range [][2]string{{
-			strings.Join(outline, "; "), c.outline,
-		}, {strings.Join(lenses, "; "), c.lenses}, {strings.Join(links, "; "), c.links}} {
+		for _, x := range [][2]string{
+			{strings.Join(outline, "; "), c.outline},
+			{strings.Join(lenses, "; "), c.lenses},
+			{strings.Join(links, "; "), c.links},
+		} {
 			if x[0] != x[1] {
 				t.Errorf("%s: got %q, want %q", c.file, x[0], x[1])
 			}

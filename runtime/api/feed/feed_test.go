@@ -92,9 +92,14 @@ func TestWhoComesBackGetsWhatWasMissed(t *testing.T) { // MG-73
 		since, from uint64
 		missed      bool
 		events      int
-	}{{
-		0, 108, false, 0,
-	}, {108, 108, false, 0}, {106, 106, false, 2}, {103, 103, false, 5}, {102, 108, true, 0}, {500, 108, true, 0}} {
+	}{
+		{0, 108, false, 0},
+		{108, 108, false, 0},
+		{106, 106, false, 2},
+		{103, 103, false, 5},
+		{102, 108, true, 0},
+		{500, 108, true, 0},
+	} {
 		s := f.Subscribe(c.since, 0)
 		got := taken(s)
 		if s.Missed != c.missed || s.From != c.from || len(got) != c.events {

@@ -50,9 +50,13 @@ func (b *bench) connectAs(t *testing.T, u Account) *amqp.Connection {
 }
 
 func checkWrongPassword(t *testing.T, b *bench) {
-	for _, c := range [][2]string{{
-		b.User, "wrong",
-	}, {b.User, ""}, {"nobody-" + uniqueName(t), "x"}, {"guest", "guest"}, {"", ""}} {
+	for _, c := range [][2]string{
+		{b.User, "wrong"},
+		{b.User, ""},
+		{"nobody-" + uniqueName(t), "x"},
+		{"guest", "guest"},
+		{"", ""},
+	} {
 		t.Run(c[0]+" "+c[1], func(t *testing.T) {
 			t.Parallel() // a broker may delay clients with wrong credentials
 			if _, err := b.dialAs(c[0], c[1]); !errors.Is(err, amqp.ErrCredentials) {
@@ -66,11 +70,12 @@ func checkWrongPassword(t *testing.T, b *bench) {
 // and ANONYMOUS logins without valid credentials.
 func checkWrongCredentials(t *testing.T, b *bench) {
 	for _, c := range []struct{ mechanism, response string }{
-		{
-			"PLAIN", "",
-		}, {
-			"PLAIN", "no zero bytes",
-		}, {"PLAIN", "\x00" + b.User}, {"NONSENSE", "x"}, {"EXTERNAL", ""}, {"ANONYMOUS", "x"},
+		{"PLAIN", ""},
+		{"PLAIN", "no zero bytes"},
+		{"PLAIN", "\x00" + b.User},
+		{"NONSENSE", "x"},
+		{"EXTERNAL", ""},
+		{"ANONYMOUS", "x"},
 	} {
 		t.Run(c.mechanism+" "+c.response, func(t *testing.T) {
 			t.Parallel()

@@ -42,9 +42,11 @@ func TestCleaningEndsOursAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	text, err := json.Marshal([]processRecord{{
-		"broker", ours.pid, started,
-	}, {"epmd", stranger.pid, "another time"}, {"gone", 1 << 30, "0"}})
+	text, err := json.Marshal([]processRecord{
+		{"broker", ours.pid, started},
+		{"epmd", stranger.pid, "another time"},
+		{"gone", 1 << 30, "0"},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -68,9 +68,10 @@ func TestManager(t *testing.T) {
 		}
 	}
 
-	if a := Check([]Machine{{
-		"/c", laptop, true,
-	}, {"/a", ireland, false}}, nil, "192.168.1.5:28568"); a.Blockers != nil {
+	if a := Check([]Machine{
+		{"/c", laptop, true},
+		{"/a", ireland, false},
+	}, nil, "192.168.1.5:28568"); a.Blockers != nil {
 		t.Errorf("containers reach this host, and it reaches the cloud: %+v", a)
 	}
 }

@@ -104,9 +104,12 @@ func TestAMoveEndsWhenTheDataAreBack(t *testing.T) {
 func TestDataOfOthersAreForeign(t *testing.T) {
 	p := Placement{App: "shop", origin: target.Origin{Environment: "staging"}}
 	p.known = []Volume{volumeOn("four", database, 2)}
-	for _, owner := range []Owner{database, {
-		"blog", "staging", "/db",
-	}, {"shop", "prod", "/db"}, {"shop", "staging", "/x"}} {
+	for _, owner := range []Owner{
+		database,
+		{"blog", "staging", "/db"},
+		{"shop", "prod", "/db"},
+		{"shop", "staging", "/x"},
+	} {
 		w := withVolumes("data:/srv/db").hostRequestFor("/db")
 		w.hosts = []string{"one"}
 		choices, _ := p.assignHosts([]hostRequest{w}, poolWith("", volumeOn("one", owner, 1)))

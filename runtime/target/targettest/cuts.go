@@ -34,9 +34,13 @@ func testCrashes(b *bench) {
 	for _, c := range []struct {
 		op   Op
 		goal target.Goal
-	}{{
-		OpCreate, target.Up,
-	}, {OpCreate, target.Gone}, {OpAdvance, target.Up}, {OpAdvance, target.Gone}, {OpDestroy, target.Gone}} {
+	}{
+		{OpCreate, target.Up},
+		{OpCreate, target.Gone},
+		{OpAdvance, target.Up},
+		{OpAdvance, target.Gone},
+		{OpDestroy, target.Gone},
+	} {
 		b.Run(fmt.Sprintf("%s, then %s", c.op, c.goal), func(t *testing.T) {
 			in := &bench{T: t, Fixture: b.Fixture}
 			for n := 0; ; n++ {

@@ -43,9 +43,10 @@ func cloudConfig(userData string) string {
 		Files    []cloudInitFile `json:"write_files"`
 		Commands [][]string      `json:"runcmd"`
 	}{
-		[]cloudInitFile{{
-			userDataPath, "0600", "b64", []byte(userData),
-		}, {cloud.AgentUnitPath, "0644", "b64", []byte(unit)}},
+		[]cloudInitFile{
+			{userDataPath, "0600", "b64", []byte(userData)},
+			{cloud.AgentUnitPath, "0644", "b64", []byte(unit)},
+		},
 		[][]string{
 			{"sh", "-c", cloud.AptLockTimeoutCommand},
 			{"systemctl", "daemon-reload"},

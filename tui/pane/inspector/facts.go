@@ -152,9 +152,10 @@ func (p *Pane) addMachineFacts(s manager.Status) {
 
 	m := p.view.Machines[path]
 	for _, f := range [][2]i18n.Text{
-		{
-			"public", i18n.Raw(m.PublicAddress),
-		}, {"runs as", m.Kind}, {"image", i18n.Raw(m.Image)}, {"memory", formatMiB(m.Memory)},
+		{"public", i18n.Raw(m.PublicAddress)},
+		{"runs as", m.Kind},
+		{"image", i18n.Raw(m.Image)},
+		{"memory", formatMiB(m.Memory)},
 	} {
 		if f[1] != "" {
 			p.addFact(f[0], f[1], theme.Text)

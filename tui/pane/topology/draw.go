@@ -238,11 +238,12 @@ func (p *Pane) overflowArrows(g *theme.Glyphs) string {
 	for _, d := range []struct {
 		on    bool
 		glyph string
-	}{{
-		p.scroll.X > 0, g.ArrowL,
-	}, {
-		p.scroll.Y > 0, g.ArrowU,
-	}, {p.scroll.Y+p.pictureHeight() < p.pic.H, g.ArrowD}, {p.scroll.X+p.w < p.pic.W, g.ArrowR}} {
+	}{
+		{p.scroll.X > 0, g.ArrowL},
+		{p.scroll.Y > 0, g.ArrowU},
+		{p.scroll.Y+p.pictureHeight() < p.pic.H, g.ArrowD},
+		{p.scroll.X+p.w < p.pic.W, g.ArrowR},
+	} {
 		if d.on {
 			text += d.glyph
 		}
@@ -310,9 +311,10 @@ func (p *Pane) footerFacts(t *theme.Theme) []fact {
 	}
 
 	if p.selectedID == "" {
-		return []fact{{
-			t.Translate(p.boxCountText()), theme.Muted,
-		}, {t.Translate("arrows select  + - zoom  / filter"), theme.Muted}}
+		return []fact{
+			{t.Translate(p.boxCountText()), theme.Muted},
+			{t.Translate("arrows select  + - zoom  / filter"), theme.Muted},
+		}
 	}
 
 	out := []fact{{p.selectedID, theme.Strong}}

@@ -221,11 +221,13 @@ func TestArrowsGoToTheNearestBox(t *testing.T) {
 	}
 
 	for _, step := range []struct{ key, want string }{
-		{
-			"right", "/app2",
-		}, {
-			"up", "/app1/tomcat/guestbook",
-		}, {"right", "/back"}, {"j", "/back/mysql"}, {"k", "/back"}, {"h", "/app2"}, {"h", "/front"},
+		{"right", "/app2"},
+		{"up", "/app1/tomcat/guestbook"},
+		{"right", "/back"},
+		{"j", "/back/mysql"},
+		{"k", "/back"},
+		{"h", "/app2"},
+		{"h", "/front"},
 	} {
 		d.keys(step.key)
 		d.wantSelected(step.want)
@@ -332,9 +334,12 @@ func TestFilterAndFocus(t *testing.T) {
 		filter string
 		want   int
 	}{
-		{
-			"tomcat", 6,
-		}, {"tomcat !app2", 3}, {"state:started", 4}, {"re:^/app[0-9]$", 2}, {"nothing-like-it", 0}, {"re:(", 10},
+		{"tomcat", 6},
+		{"tomcat !app2", 3},
+		{"state:started", 4},
+		{"re:^/app[0-9]$", 2},
+		{"nothing-like-it", 0},
+		{"re:(", 10},
 	} {
 		d.keys("/")
 		for _, r := range tt.filter {
