@@ -93,6 +93,14 @@ func (b *Barrier) Reset(a Agent) {
 	}
 }
 
+// RecordReturn records that an agent is reachable again. Versions has left its exports out of the questions in the
+// meantime, so their importers are asked again.
+func (b *Barrier) RecordReturn(a Agent) {
+	for _, v := range b.members[a].exports {
+		b.Advance(topicOf(v))
+	}
+}
+
 // Remove forgets an agent whose exports were withdrawn on its behalf.
 func (b *Barrier) Remove(a Agent) {
 	if m, known := b.members[a]; known {
@@ -132,7 +140,7 @@ func (b *Barrier) OpenQuestion(id string) (a Agent, open bool) {
 	return a, open
 }
 
-// LastOpenQuestion is like Open, for the latest question.
+// LastOpenQuestion is like OpenQuestion, for the latest question.
 func (b *Barrier) LastOpenQuestion() (Agent, bool) { return b.OpenQuestion(b.lastQuestion) }
 
 // Versions returns the known versions of some topics. It only includes the exporters that are reachable, and so can

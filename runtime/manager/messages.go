@@ -164,6 +164,10 @@ func (m *Manager) acceptHeartbeat(a *app, hostIdx int32, epoch string, beat *mes
 		m.markChanged(a)
 	}
 
+	if n.state == lifecycle.Problem && m.settings.atLeast(formatReturns) {
+		m.barrier.RecordReturn(a.barrierAgent(hostIdx))
+	}
+
 	if isNewProcess {
 		m.registerProcess(a, hostIdx, epoch, beat)
 	}

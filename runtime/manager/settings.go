@@ -31,8 +31,9 @@ const (
 	formatBarriers                        // importers confirm at a barrier, not by dry runs
 	formatLookahead                       // instances that are about to start count, and so do the turns of exporters
 	formatCalm                            // a plan holds no rule once all instances have been stable
+	formatReturns                         // importers confirm again after a silent exporter has returned
 
-	latestStepFormat = formatCalm
+	latestStepFormat = formatReturns
 )
 
 // atLeast reports whether the current step is decided by the given format or a later one.
@@ -62,7 +63,7 @@ func (c *coder) codeSettings(s *settings) {
 	restored := s.takeover.Count > 0 // earlier versions refuse the record of such a deployment
 	c.Flags(&s.adopt, &s.pretend, &has[formatGuards], &has[formatSetup], &has[formatDrains], &has[formatBrakes],
 		&restored, &has[formatReplays], &s.engineRestarts,
-		&has[formatBarriers], &has[formatLookahead], &has[formatCalm])
+		&has[formatBarriers], &has[formatLookahead], &has[formatCalm], &has[formatReturns])
 
 	for format := range latestStepFormat + 1 {
 		if c.Reading && has[format] {
