@@ -8,8 +8,10 @@ import (
 
 // These are the needs of the tests of projects with a Dockerfile or a Compose file.
 var (
-	Compose  = Need{"compose", findCompose}    // Compose 2 with buildx, as plug-ins of the docker command
-	StandIns = Need{"stand-ins", findStandIns} // the images that those projects name, or stand-ins for them
+	// Compose is Compose 2 with buildx, as plug-ins of the docker command.
+	Compose = Need{"compose", findCompose}
+	// StandIns are the images that those projects name, or stand-ins for them.
+	StandIns = Images("busybox nginx:alpine redis:7-alpine debian:trixie-slim node:22-slim python:3.13-slim")
 )
 
 // Pebble is a certificate authority for tests.
@@ -25,12 +27,14 @@ func findCompose() (string, error) {
 	return "docker compose", nil
 }
 
-// findStandIns checks that the engine has the base images of the test projects, and returns their names.
-func findStandIns() (string, error) {
-	const images = "busybox nginx:alpine redis:7-alpine debian:trixie-slim node:22-slim python:3.13-slim"
-	if err := exec.Command("docker", append([]string{"image", "inspect"}, strings.Fields(images)...)...).
-		Run(); err != nil {
-		return "", fmt.Errorf("the engine lacks one of %s: pull them, or run make stand-ins IMAGES=%[1]q", images)
-	}
-	return images, nil
+// Images returns the need for official images, or stand-ins for them. Spaces separate their names.
+func Images(names string) Need {
+	return Need{"stand-ins", func() (string, error) {
+		inspect := exec.Command("docker", append([]string{"image", "inspect"}, strings.Fields(names)...)...)
+		if err := inspect.Run(); err != nil {
+			return "", fmt.Errorf("the engine lacks one of %s: pull them, or run make stand-ins IMAGES=%[1]q", names)
+		}
+
+		return names, nil
+	}}
 }

@@ -2,12 +2,9 @@
 
 package cli
 
-import (
-	"strings"
-	"testing"
-)
+import "testing"
 
-// The same is true at every step of a push. Only the faults that its rehearsal warned of may need a second push.
+// A push survives a kill at each of its steps. Only a killed agent may need a second push, and the plan warns of that.
 func TestKilledAtEveryStep(t *testing.T) {
 	t.Parallel()
 
@@ -22,6 +19,8 @@ func TestKilledAtEveryStep(t *testing.T) {
 
 			p := newStaging(t, 0)
 			p.record(t)
+			p.roboconf(t, "if an agent is killed, check /", "plan", "--faults", "--at", "staging", p.dir)
+
 			for k = k.when(` -> `); p.killedAt(t, k); k.after++ {
 				continue
 			}
@@ -39,9 +38,9 @@ func TestKilledAtEveryStep(t *testing.T) {
 func (p *staging) killedAt(t *testing.T, k killing) bool {
 	t.Helper()
 
-	said, came, err := p.pushKilling(t, k)
+	_, came, err := p.pushKilling(t, k)
 	interrupted := err != nil && !k.client
-	if interrupted && (k.hosts != killAgent || !strings.Contains(said, "if an agent is killed at step")) {
+	if interrupted && k.hosts != killAgent {
 		t.Errorf("the rehearsal did not foretell this: %v", err)
 	}
 

@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/internal/testing/wait"
@@ -67,7 +66,6 @@ func TestDeadHost(t *testing.T) {
 	dump := filepath.Join(t.TempDir(), "dump.tar.gz")
 	p.serveOn(t, 4)
 	p.addData(t)
-	pushed := time.Now()
 	p.push(t)
 	p.Run(t, first, "echo precious >/srv/db/rows")
 	p.says(t, 0, "exported", "volume", "export", "/db", "/srv/db", dump)
@@ -78,9 +76,6 @@ func TestDeadHost(t *testing.T) {
 
 	p.Unplug(t, first)
 	p.awaits(t, "status", "roboconf give-up "+first)
-	for minutes := range time.Duration(5) { // a push holds the rules for longer than one wait may take
-		wait.True(t, "the end of the hold", func() bool { return time.Since(pushed) > (minutes+1)*time.Minute })
-	}
 	p.awaits(t, "rules", "failed")
 	p.awaits(t, "why /db/data", "unreachable")
 	p.awaits(t, "status", "unreachable")

@@ -45,7 +45,7 @@ func TestPausedRolloutOfTheLastRelease(t *testing.T) {
 	}
 	clitest.Write(t, allowed, "")
 	s.user = today
-	s.servesAtOnce(t, s.roboconf(t, "this continues rollout 1", "up", "--until", "started", s.dir))
+	s.servesAtOnce(t, s.roboconf(t, "this continues rollout 2", "up", "--until", "started", s.dir))
 
 	s.files["Backend"] = tier{2, 3}
 	s.files["Api"] = tier{2, 2}

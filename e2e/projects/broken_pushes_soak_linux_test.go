@@ -2,7 +2,11 @@
 
 package projects
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/roboconf/workbench/e2e"
+)
 
 const notesDockerfile = `FROM python:3.13-slim
 WORKDIR /app
@@ -45,6 +49,7 @@ volumes:
 // TestOneServer has the same story for a project without a Dockerfile, whose temporary copy takes the requests.
 func TestBrokenPushesBehindNginx(t *testing.T) {
 	t.Parallel()
+	e2e.Images("postgres:16").Require(t)
 
 	files := filesWithUploads(t)
 	delete(files, "Procfile")

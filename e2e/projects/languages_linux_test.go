@@ -3,13 +3,11 @@
 package projects
 
 import (
-	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
 )
 
-// TestOtherLanguages serves a page in each language that CI has no time for, and then a changed one. Without a
+// TestOtherLanguages serves a page in each language that the other tests leave out, and then a changed one. Without a
 // registry, the bases are the fallbacks.
 func TestOtherLanguages(t *testing.T) {
 	for _, c := range []struct{ name, source, page string }{
@@ -22,12 +20,9 @@ func TestOtherLanguages(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := newProject(t, c.name)
-			p.run("roboconf", "init")
-
-			recipes, _ := filepath.Glob(filepath.Join(p.dir, "roboconf/graph/*/recipe.properties"))
-			recipe, _ := filepath.Rel(p.dir, recipes[0])
-			p.replace(recipe, `ports = [\d-]+:`, fmt.Sprintf("ports = %d:", p.port))
+			p.generate()
 			p.run("roboconf", "check", "--strict")
+
 			p.up()
 			p.expect(p.get("/"), `"one" `+c.page)
 
