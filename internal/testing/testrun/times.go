@@ -42,7 +42,9 @@ var budgets = map[string]time.Duration{
 	"e2e/join":           time.Minute,
 	"e2e/kit":            2 * time.Minute,
 	"e2e/projects":       13 * time.Minute,
+	"e2e/saves":          time.Minute,
 	"e2e/swarm":          5 * time.Minute,
+	"e2e/vsphere":        2 * time.Minute,
 	"e2e/workbench":      3 * time.Minute,
 }
 
