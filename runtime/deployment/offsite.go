@@ -69,6 +69,10 @@ func (p *planner) planServerData(ctx context.Context, c *Plan) {
 
 	change := offsite.Change{IsFirst: c.New, IsEmpty: c.Empty(), HasNewTargets: p.retargeted}
 	for m := range platform.Machines(c.deployedFiles.App) {
+		if c.Diff.Surge[m.Path] != "" { // A temporary copy has no data of its own.
+			continue
+		}
+
 		properties, _ := platform.Described(c.deployedFiles.App.Graph, m, c.deployedFiles.Targets)
 		change.Volumes = appendNew(change.Volumes, offsite.NamedVolumes(m.Path, properties))
 		change.HostPaths = appendNew(change.HostPaths, platform.LeftHostPaths(properties, nil))

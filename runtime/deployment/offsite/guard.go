@@ -23,6 +23,9 @@ type Guard struct {
 func (g Guard) Create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	data := g.DataOf(spec.Key.App)
 	wanted := NamedVolumes(spec.Key.Scope, spec.Properties)
+	if spec.SurgeOf != "" { // A temporary copy has no data of its own, so only the shared volumes count.
+		wanted = slices.DeleteFunc(wanted, func(v target.NamedVolume) bool { return v.Path == spec.Key.Scope })
+	}
 
 	if err := data.checkVolumes(ctx, g.Volumes, wanted); err != nil {
 		return target.Machine{Key: spec.Key}, err
