@@ -163,7 +163,7 @@ func tomcatStage(p *detect.Project, m module, java int) detect.Stage {
 	s := mavenBase(java)
 	s.Name = "tomcat"
 	s.Steps = []detect.Step{detect.RunCached(mavenCache,
-		mvn+" dependency:3.8.1:copy -Dartifact=org.apache.tomcat:tomcat:"+version+":tar.gz -DoutputDirectory=/tmp",
+		mvn+" "+dependencyPlugin+":copy -Dartifact=org.apache.tomcat:tomcat:"+version+":tar.gz -DoutputDirectory=/tmp",
 		"mkdir /opt/tomcat && cd /opt/tomcat && tar -xzf /tmp/tomcat-*.tar.gz --strip-components=1",
 		"rm -r webapps/* && ln -s "+detect.AppDir+"/app.war webapps/ROOT.war")}
 

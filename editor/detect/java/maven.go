@@ -18,6 +18,8 @@ const (
 	mavenCache = "/root/.m2/repository"
 	// mvn runs the image's Maven, because a project's mvnw often is not executable or has CRLF line endings.
 	mvn = "mvn -B -ntp"
+	// dependencyPlugin has full coordinates, because Maven 3.8 in Debian 12 does not accept a version after a prefix.
+	dependencyPlugin = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1"
 )
 
 // pom has the parts of a pom.xml that matter here (maven.apache.org/pom.html).
@@ -233,7 +235,7 @@ func (m *maven) buildStage(built *module, java int) detect.Stage {
 
 	line += " package"
 	if built != nil && built.packaging == classFolder && len(built.dependencies) > 0 {
-		line += " dependency:3.8.1:copy-dependencies -DincludeScope=runtime"
+		line += " " + dependencyPlugin + ":copy-dependencies -DincludeScope=runtime"
 	}
 
 	s := mavenBase(java)
