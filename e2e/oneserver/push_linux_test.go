@@ -155,6 +155,8 @@ func TestPushToEC2ByKeys(t *testing.T) {
 	p.run("follows when the server runs", "push", staging, "--plan")
 	p.push("three")
 	halt(t, account, "terminated") // as at its end; the volume keeps the deployment
+	wait.True(t, "the end of the server", func() bool { return len(account.View(t).Instances) == 0 })
+
 	const file = "roboconf/.roboconf/environments/staging.properties"
 	p.write(file, "target = staging\none-server = true\nexpires = 2d\nexpired = remove\n")
 	p.push("four")
