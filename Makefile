@@ -27,6 +27,8 @@ FULL ?=
 # RACE=1 runs the tests of make e2e under the race detector. RETRY is how many failed ones may run once more.
 RACE ?=
 RETRY ?= 0
+# SHARE is the share of .ci/long-tests that make long-tests runs. Without it, the current commit chooses one.
+SHARE ?=
 # FUZZTIME is how long each fuzz target runs.
 FUZZTIME ?= 20s
 
@@ -43,7 +45,7 @@ DOCUMENTED := ./cmd/roboconf ./editor/compose ./internal/testing/archtest ./inte
 CATALOGUE := ./model/diag
 
 .DEFAULT_GOAL := help
-.PHONY: help env build run test e2e e2e-setup soak test-kills test-kubernetes test-openstack check fmt fmt-check vet staticcheck race stories shell java fresh
+.PHONY: help env build run test e2e e2e-setup long-tests soak test-kills test-kubernetes test-openstack check fmt fmt-check vet staticcheck race stories shell java fresh
 .PHONY: compile compile-race screenshots bench bench-compare contest fuzz golden generate audit dist try-package clean
 .PHONY: tidy-check workflows coverage linux-programs cross cross-types stand-ins remove-stand-ins try-projects
 
@@ -103,6 +105,9 @@ e2e-setup: build ## build and check the programs and images of make e2e
 	$(BUILD) -o bin/library ./testdata/released/library
 	GOOS=linux $(BUILD) -o bin/project-server ./e2e/projects/server
 	go run ./e2e/prepare
+
+long-tests: e2e-setup ## run the share of the long tests that CI runs for this commit; SHARE=N selects another one
+	tools/long-tests.sh run '$(SHARE)' $(if $(TIMES),-times) $(if $(RACE),-race) -retry $(RETRY)
 
 soak: e2e-setup ## run all tests with new seeds and with kills at every step, ROUNDS times
 	go run ./e2e/prepare -soak

@@ -9,7 +9,7 @@ import (
 // the current ones.
 const Released = "7c6d33f"
 
-// LastReleased is the latest released commit. Only make soak builds it.
+// LastReleased is the latest released commit. It is built only for the long test that needs it.
 const LastReleased = "ae9cfc5c"
 
 // findReleasedCommit checks that the Git history of this clone has the commit Released, and returns that commit.

@@ -23,7 +23,7 @@ import (
 
 func main() {
 	onlyImages := flag.Bool("images", false, "only build and check the images, which needs no compiler")
-	soak := flag.Bool("soak", false, "also build the programs that only make soak needs")
+	soak := flag.Bool("soak", false, "also build the programs that only long tests need")
 	flag.Parse()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
