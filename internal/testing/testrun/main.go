@@ -16,6 +16,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -42,6 +43,11 @@ func main() {
 	}
 
 	tool := goTool{race: *race, tags: *tags}
+
+	// Many tests wait for processes, so one more package than there are cores keeps the cores busy. A later -p wins.
+	if !*race {
+		flags = slices.Insert(flags, 0, fmt.Sprint("-p=", runtime.GOMAXPROCS(0)+1))
+	}
 
 	if self, err := os.Executable(); *times && err == nil {
 		flags = slices.Insert(flags, 0, "-exec='"+self+"' -measure")
