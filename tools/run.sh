@@ -27,7 +27,7 @@ if [ -e bin/roboconf ]; then
 	exit
 fi
 
-echo "The first build takes about three minutes on two cores; later ones, seconds."
+echo "The first build takes two to three minutes on two cores; later ones, seconds."
 echo "A preview opens first, while the clients of the clouds are still compiling."
 rm -f $preview/reopen
 tools/build.sh $preview -tags preview "$@"
