@@ -101,6 +101,10 @@ type Instance struct {
 	Waits     []i18n.Text     `json:"waits,omitempty"`     // why the instance is not started
 	Output    []string        `json:"output,omitempty"`    // the last lines of the recipe that failed
 	Job       bool            `json:"job,omitempty"`       // the start recipe does its work and exits
+	// ServiceName is the service that the instance belongs to. It is empty for a machine.
+	ServiceName string `json:"serviceName,omitempty"`
+	// Replica is the path of the replica of that service: the instance itself, or the instance that it runs on.
+	Replica string `json:"replica,omitempty"`
 	// WaitsOutline is the position of each line of waits in the tree of reasons.
 	WaitsOutline []ReasonPlace `json:"waitsOutline,omitempty"`
 	// Advice are commands that provide what the instance is waiting for.

@@ -495,7 +495,7 @@ func (s *Running) Status() api.Status {
 	state := s.manager.Bus().State()
 	st.Broker.State = state.Status.Label()
 	st.Broker.Reason = state.Reason
-	st.Instances = s.Current().describeInstances(app.Graph, app.Statuses)
+	st.Instances = s.Current().describeInstances(app)
 	st.Faults = s.faults.List(s.Name)
 	s.Current().addAutomation(&st, app.Automation)
 	s.Current().addBackups(&st, time.Now())

@@ -7,6 +7,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/services"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 	"github.com/roboconf/workbench/runtime/explain"
@@ -48,17 +49,40 @@ func outputExcerpt(lines []string) []string {
 }
 
 // describeInstances converts the statuses of the manager into instances for clients.
-func (f Record) describeInstances(g *model.Graph, list []manager.Status) []api.Instance {
-	out := make([]api.Instance, len(list))
-	present := explain.At(time.Now(), g, list)
-	for i, s := range list {
+func (f Record) describeInstances(app api.App) []api.Instance {
+	out := make([]api.Instance, len(app.Statuses))
+	present := explain.At(time.Now(), app.Graph, app.Statuses)
+	for i, s := range app.Statuses {
 		out[i] = f.describeInstance(present, s)
-		if g != nil && s.State.Waits() {
+		if app.Graph != nil && s.State.Waits() {
 			out[i].Waits, out[i].WaitsOutline = reasonsOf(present.Why(s.Path))
 		}
 	}
 
+	if app.Graph != nil {
+		assignServices(out, services.Of(&model.Application{Graph: app.Graph, Instances: app.Instances}))
+	}
+
 	return out
+}
+
+// assignServices sets the service and the replica of each instance that is not a machine.
+func assignServices(list []api.Instance, m *services.Map) {
+	type member struct{ service, replica string }
+	members := map[string]member{}
+	for _, s := range m.Services {
+		for _, replica := range s.Copies {
+			members[replica.Path] = member{s.Name, replica.Path}
+			for _, part := range replica.Parts {
+				members[part] = member{s.Name, replica.Path}
+			}
+		}
+	}
+
+	for k, i := range list {
+		list[k].ServiceName = members[i.Path].service
+		list[k].Replica = members[i.Path].replica
+	}
 }
 
 // describeInstance converts one status of the manager into an instance for clients.

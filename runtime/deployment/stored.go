@@ -22,7 +22,7 @@ func (h Handle) StoredStatus() (api.Status, error) {
 
 	app, err := h.StoredApp(h.Name)
 	if app.Graph != nil {
-		st.Instances = h.describeInstances(app.Graph, app.Statuses)
+		st.Instances = h.describeInstances(app)
 		h.addAutomation(&st, app.Automation)
 		h.addBackups(&st, time.Now())
 		h.markChangedSecrets(st.Instances, app)
