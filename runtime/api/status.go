@@ -131,6 +131,8 @@ type Instance struct {
 	Details   i18n.Text `json:"details,omitempty"` // why the instance is in that condition, for users
 	// Cause is the last line of the failure's output, and the line of the recipe that it refers to.
 	Cause lifecycle.Cause `json:"cause,omitzero"`
+	// Failure is set while a failure explains the state. Problem may also describe a failure that is over.
+	Failure *Failure `json:"failure,omitempty"`
 	// Draining are the paths of the importers that the instance waits for before it stops.
 	Draining []string `json:"draining,omitempty"`
 	// Age is old or new while an ordered rollout changes the instance's component.
@@ -142,6 +144,13 @@ type Instance struct {
 	Usage Figures `json:"usage,omitzero"`
 
 	Outlook // only set for a machine
+}
+
+// Failure describes why an instance is not working.
+type Failure struct {
+	Reason   i18n.Text `json:"reason"`             // what went wrong, with a fix if one is known
+	ExitCode int       `json:"exitCode,omitempty"` // the exit code of the program or the recipe, if it has exited
+	Retrying bool      `json:"retrying,omitempty"` // another attempt follows automatically
 }
 
 // Unreachable describes a machine that does not answer.

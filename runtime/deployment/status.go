@@ -141,5 +141,10 @@ func addRuntimeDetails(i *api.Instance, s manager.Status, sum explain.Summary) {
 
 	if s.Failure != nil && explain.IsFailing(s) {
 		i.Cause = s.Failure.Cause
+		i.Failure = &api.Failure{
+			Reason:   s.Failure.Reason(),
+			ExitCode: s.Failure.ExitCode,
+			Retrying: !s.Failure.Next.IsZero(),
+		}
 	}
 }
