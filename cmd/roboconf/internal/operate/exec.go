@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/imaging"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/names"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/i18n"
@@ -36,6 +37,7 @@ func ExecCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Long:  execHelp,
 		Example: "  roboconf exec web -- python manage.py shell\n  roboconf exec postgresql\n" +
 			"  roboconf exec --at prod postgresql -- pg_dump >dump.sql",
+		ValidArgsFunction: names.CompleteFirst(h),
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 || cmd.ArgsLenAtDash() == 0 {
 				return errNoInstance
@@ -94,9 +96,9 @@ func chooseExecInstance(ctx context.Context, s cli.Streams, d reach.Deployed, na
 		return "", err
 	}
 
-	found, err := instancesNamed(st, name)
+	found, err := names.Instances(st, name)
 	if err == nil {
-		err = checkAreReplicas(st, name, found)
+		err = names.CheckReplicas(st, name, found)
 	}
 
 	switch {

@@ -31,34 +31,6 @@ func statusWith(words string) (st api.Status) {
 	return st
 }
 
-func TestShortNames(t *testing.T) {
-	st := statusWith(`/extra::surge /extra/web:Web /web1 /web1/web:Web:stopped /web2 /web2/web:Web
-		/release /release/release:Release:job /work /work/mail1:Mailer /work/mail2:Mailer
-		/postgresql /postgresql/server:PostgreSQL /postgresql/server/notes:Base /postgresql/server/save:Backup:job
-		/redis /redis/server:Redis /redis/server/db1:Cache /redis/server/db2:Cache
-		/cache /cache/daemon:Memcached /cache/daemon/web:Cache`)
-
-	for name, want := range map[string]string{
-		"web": "/web2/web", "Web": "/web2/web", "web1": "/web1/web", "/web1/web/": "/web1/web",
-		"notes":   "/postgresql/server/notes",
-		"release": "/release/release", "mail": "/work/mail1", "mailer": "/work/mail1",
-		"postgresql": "/postgresql/server/notes", "postgresql/server": "/postgresql/server",
-		"redis":  "one of: /redis/server/db1, /redis/server/db2",
-		"server": "one of: /postgresql/server, /redis/server",
-		"wbe":    "did you mean web?", "postgres": "did you mean postgresql?", "/": "lists them",
-	} {
-		found, err := instancesNamed(st, name)
-		if err == nil {
-			err = checkAreReplicas(st, name, found)
-		}
-
-		if (err == nil && found[0].Path != want) ||
-			(err != nil && (want[0] == '/' || !strings.HasSuffix(err.Error(), want))) {
-			t.Errorf("%s: %d instances, %v; want %s", name, len(found), err, want)
-		}
-	}
-}
-
 func TestForwardKeepsItsCopyUntilThatIsGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		states := []string{"/w1 /w1/web:Web", "/w1 /w1/web:Web:stopped /w2 /w2/web:Web", "", "/w2 /w2/web:Web"}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/names"
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/retry"
@@ -56,14 +57,14 @@ func (f *forwarder) chooseInstance(ctx context.Context) error {
 		return err
 	}
 
-	found, err := instancesNamed(st, f.name)
+	found, err := names.Instances(st, f.name)
 	if err != nil {
 		return err
 	}
 
-	if err := checkAreReplicas(st, f.name, found); err != nil {
-		machine := machineOf(st, found[0])
-		elsewhere := func(i api.Instance) bool { return machineOf(st, i).Path != machine.Path }
+	if err := names.CheckReplicas(st, f.name, found); err != nil {
+		machine := names.MachineOf(st, found[0])
+		elsewhere := func(i api.Instance) bool { return names.MachineOf(st, i).Path != machine.Path }
 		if !f.anyInstance || slices.ContainsFunc(found, elsewhere) {
 			return err
 		}
@@ -76,7 +77,7 @@ func (f *forwarder) chooseInstance(ctx context.Context) error {
 	stays := func(i api.Instance) bool {
 		return i.Path == f.path && i.Unreachable == nil && i.State != lifecycle.NotDeployed
 	}
-	next := filterOrAll(found, stays)[0].Path
+	next := found[max(0, slices.IndexFunc(found, stays))].Path
 	if f.path != "" && next != f.path {
 		f.report(i18n.Textf("new connections go to %s", next))
 	}

@@ -1,4 +1,4 @@
-package operate
+package names
 
 import (
 	"path"
@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
@@ -19,26 +18,14 @@ func withoutReplicaNumbers(path string) string {
 	return replicaNumberPattern.ReplaceAllString(path, "$1")
 }
 
-// instancesNamed returns the instances that a name stands for, with the best candidate first. The name is a path, the
-// last part of a path with or without the numbers of replicas, or a component. A machine stands for the innermost
-// instances on it.
-func instancesNamed(st api.Status, name string) ([]api.Instance, error) {
-	name = strings.TrimSuffix(name, "/")
-	exact := func(i api.Instance) bool { return i.Path == name || strings.HasSuffix(i.Path, "/"+name) }
-	numbered := func(i api.Instance) bool {
-		return name != "" &&
-			strings.HasSuffix(withoutReplicaNumbers(i.Path), "/"+name)
-	}
-	for _, matches := range []func(api.Instance) bool{
-		func(i api.Instance) bool { return exact(i) && !isNested(st, i) },
-		func(i api.Instance) bool { return numbered(i) && !isNested(st, i) },
-		exact, numbered, // a binding ranks after the program whose name it has
-		func(i api.Instance) bool { return name != "" && strings.EqualFold(i.Component, name) },
-	} {
-		named := filterInstances(st.Instances, matches)
-		var found []api.Instance
-		for _, i := range filterOrAll(named, func(i api.Instance) bool { return !i.Machine }) {
-			found = append(found, innermostInstances(st, i)...)
+// Instances returns the instances that a word stands for, with the best candidate for a session first. The word is a
+// path, the last part of a path with or without the numbers of replicas, a component, a service, a replica such as
+// web-2, or the name of a service in a Compose file. A machine stands for the innermost instances on it.
+func Instances(st api.Status, word string) ([]api.Instance, error) {
+	for _, name := range spellings(word) {
+		found := instancesByPath(st, name)
+		if len(found) == 0 {
+			found = instancesByService(st, name)
 		}
 
 		if len(found) > 0 {
@@ -47,18 +34,50 @@ func instancesNamed(st api.Status, name string) ([]api.Instance, error) {
 		}
 	}
 
-	var known []string
-	for _, i := range st.Instances {
-		known = append(known, path.Base(i.Path), i.Path)
+	return nil, unknownName(st, word)
+}
+
+// instancesByPath returns the instances that have a name in their path or as their component.
+func instancesByPath(st api.Status, name string) []api.Instance {
+	if name == "" {
+		return nil
 	}
 
-	slices.Sort(known)
-	advice := i18n.Text("roboconf status lists them")
-	if similar := near.Names(name, slices.Compact(known)); len(similar) > 0 {
-		advice = i18n.Textf("did you mean %s?", similar[0])
+	exact := func(i api.Instance) bool { return i.Path == name || strings.HasSuffix(i.Path, "/"+name) }
+	numbered := func(i api.Instance) bool { return strings.HasSuffix(withoutReplicaNumbers(i.Path), "/"+name) }
+	for _, matches := range []func(api.Instance) bool{
+		func(i api.Instance) bool { return exact(i) && !isNested(st, i) },
+		func(i api.Instance) bool { return numbered(i) && !isNested(st, i) },
+		exact, numbered, // a binding ranks after the program whose name it has
+		func(i api.Instance) bool { return strings.EqualFold(i.Component, name) },
+	} {
+		named := filterInstances(st.Instances, matches)
+
+		var found []api.Instance
+		for _, i := range filterOrAll(named, func(i api.Instance) bool { return !i.Machine }) {
+			found = append(found, innermostInstances(st, i)...)
+		}
+
+		if len(found) > 0 {
+			return found
+		}
 	}
 
-	return nil, i18n.Errorf("find %s in %s: no such instance; %s", name, st.Name, advice)
+	return nil
+}
+
+// instancesByService returns the replicas of the service with a name, or the replica with that label.
+func instancesByService(st api.Status, name string) []api.Instance {
+	var found []api.Instance
+	for _, service := range st.Services() {
+		for k, replica := range service.Replicas {
+			if strings.EqualFold(service.Name, name) || numberedLabel(service, k) == name {
+				found = append(found, replica.Instance)
+			}
+		}
+	}
+
+	return found
 }
 
 // innermostInstances returns the instances without children on a machine. For any other instance, and for an empty
@@ -89,11 +108,14 @@ func sessionRank(st api.Status, i api.Instance) int {
 	return 0
 }
 
-// checkAreReplicas returns an error unless the instances are replicas of one program. Two databases of one server are
-// not.
-func checkAreReplicas(st api.Status, name string, found []api.Instance) error {
+// CheckReplicas returns an error unless the instances are replicas of one program. Two databases of one server are not.
+func CheckReplicas(st api.Status, name string, found []api.Instance) error {
 	found = filterOrAll(found, func(i api.Instance) bool { return !isTemporary(st, i) })
 	first := found[0]
+	if areReplicasOfOneService(found) {
+		return nil
+	}
+
 	copies := true
 	paths := []string{first.Path}
 	for _, i := range found[1:] {
@@ -107,21 +129,28 @@ func checkAreReplicas(st api.Status, name string, found []api.Instance) error {
 		return nil
 	}
 
-	return i18n.Errorf("%s stands for several instances; name one of: %s", name, strings.Join(paths, ", "))
+	return i18n.Errorf("%s is ambiguous; use one of: %s", name, strings.Join(paths, ", "))
+}
+
+// areReplicasOfOneService reports whether the manager lists all the instances as replicas of the same service.
+func areReplicasOfOneService(list []api.Instance) bool {
+	return !slices.ContainsFunc(list, func(i api.Instance) bool {
+		return i.Replica != i.Path || i.ServiceName != list[0].ServiceName
+	})
 }
 
 // isTemporary reports whether an instance or its machine is a surge replica of a rollout.
-func isTemporary(st api.Status, i api.Instance) bool { return i.Surge || machineOf(st, i).Surge }
+func isTemporary(st api.Status, i api.Instance) bool { return i.Surge || MachineOf(st, i).Surge }
 
 // isNested reports whether an instance is neither a machine nor a direct child of a machine.
 func isNested(st api.Status, i api.Instance) bool {
-	return !i.Machine && path.Dir(i.Path) != machineOf(st, i).Path
+	return !i.Machine && path.Dir(i.Path) != MachineOf(st, i).Path
 }
 
 func isBelow(i, parent api.Instance) bool { return strings.HasPrefix(i.Path, parent.Path+"/") }
 
-// machineOf returns the innermost machine that contains an instance. For a machine, it returns the machine itself.
-func machineOf(st api.Status, instance api.Instance) (machine api.Instance) {
+// MachineOf returns the innermost machine that contains an instance. For a machine, it returns the machine itself.
+func MachineOf(st api.Status, instance api.Instance) (machine api.Instance) {
 	for _, i := range st.Instances {
 		if i.Machine && (i.Path == instance.Path || isBelow(instance, i)) && len(i.Path) > len(machine.Path) {
 			machine = i

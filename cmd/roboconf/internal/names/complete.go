@@ -1,0 +1,90 @@
+package names
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+)
+
+// completionTimeout is how long the shell waits for a deployment before the files are used instead.
+const completionTimeout = 2 * time.Second
+
+// Complete returns a function that completes any number of service names, each once. A word that begins with a slash
+// is completed to the path of an instance.
+func Complete(h *reach.Host) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+		return completions(statusToComplete(cmd, h), args, typed), cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
+// CompleteFirst is like Complete, for a command of which only the first argument is a service.
+func CompleteFirst(h *reach.Host) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+		if len(args) > 0 {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		return Complete(h)(cmd, nil, typed)
+	}
+}
+
+// completions returns the names that begin with what the user has typed, and that are not among the arguments yet.
+func completions(st api.Status, args []string, typed string) []string {
+	list := serviceNames(st)
+	if strings.HasPrefix(typed, "/") {
+		list = nil
+		for _, i := range st.Instances {
+			list = append(list, i.Path)
+		}
+	}
+
+	return slices.DeleteFunc(list, func(name string) bool {
+		return !strings.HasPrefix(name, typed) || slices.Contains(args, name)
+	})
+}
+
+// statusToComplete returns the status of the deployment that the flags of a command choose, or else the services of the
+// files. It starts no manager, and asks the user nothing.
+func statusToComplete(cmd *cobra.Command, h *reach.Host) api.Status {
+	reference := appdir.ModelOf(flagValue(cmd, "site"))
+	if environment := flagValue(cmd, "at"); environment != "" {
+		reference = deployment.In(cmp.Or(reference, appdir.Current()), environment)
+	}
+
+	reference, err := h.ChooseReference(reference)
+	if err != nil {
+		return api.Status{}
+	}
+
+	ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
+	defer cancel()
+
+	dir, environment := deployment.SplitReference(reference)
+	if st, err := h.StatusIn(ctx, dir, environment); err == nil && len(st.Instances) > 0 {
+		return st
+	}
+
+	if !appdir.IsApplication(dir) {
+		return api.Status{}
+	}
+
+	return FromModel(load.Dir(os.DirFS(dir), load.Options{}, nil).App)
+}
+
+// flagValue returns the value of a flag, or "" if the command does not have the flag.
+func flagValue(cmd *cobra.Command, name string) string {
+	if flag := cmd.Flags().Lookup(name); flag != nil {
+		return flag.Value.String()
+	}
+	return ""
+}
