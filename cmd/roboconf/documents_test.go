@@ -21,7 +21,7 @@ func TestFreshCommands(t *testing.T) {
 	b.WriteString("# Commands\n\nGenerated from the program by `make generate`: do not edit.\n\n" +
 		"Results go to the standard output, talk goes to the standard error; `NO_COLOR` is honoured.\n" +
 		"Exit code: 0 fine, 1 it ran and found problems, 2 it could not run.\n" +
-		"`--at` and `--to` are the same flag. `roboconf help tutorial` shows the tutorial.\n")
+		"[The command line](command-line.md) explains the common flags and their older spellings.\n")
 
 	describe(&b, rootCommand(cli.Streams{}, newHost(nil)))
 	golden.Equal(t, documents+"reference/cli.md", []byte(b.String()))

@@ -1,13 +1,11 @@
 package main
 
 import (
-	"errors"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
@@ -16,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// All commands share one grammar: roboconf COMMAND [APPLICATION] [ARGUMENTS] [--at ENVIRONMENT]. The application is
-// the first argument or the value of --site, by default the current folder. --at and --to are the same flag.
+// All commands share one grammar: roboconf COMMAND [ARGUMENTS] [-e ENVIRONMENT] [-C DIR]. The common flags may also
+// precede the command. flags.go adds them, and environment.go has the default of -e.
 
 // helpGroups are the sections of the help, in the order in which users need them. Other commands are listed last.
 var helpGroups = []struct{ title, commands string }{
@@ -38,7 +36,7 @@ var helpGroups = []struct{ title, commands string }{
 // aliases maps commands at any level to the other name under which they are commonly known. A word with several
 // meanings is not an alias, and is only listed in commandSynonyms.
 var aliases = map[string]string{
-	"back": "rollback", "check": "validate", "sim": "simulate", "status": "ps", "history": "releases",
+	"back": "rollback", "rollback": "back", "check": "validate", "sim": "simulate", "status": "ps", "history": "releases",
 	"forward": "port-forward", "list": "ls", "remove": "rm",
 }
 
@@ -64,65 +62,66 @@ func addInGroups(root *cobra.Command, commands []*cobra.Command) {
 	}
 }
 
-// applyGrammar adds the aliases, the flag handling and the argument errors that all commands share to a command and all
+// applyGrammar adds the aliases, the common flags and the argument errors that all commands share to a command and all
 // of its subcommands.
-func applyGrammar(cmd *cobra.Command, s cli.Streams) {
+func applyGrammar(cmd *cobra.Command, s cli.Streams, h *reach.Host) {
 	for _, sub := range cmd.Commands() {
-		applyGrammar(sub, s)
+		applyGrammar(sub, s, h)
 	}
 
 	if !cmd.HasParent() {
+		addFolderAsArgument(cmd)
 		return
 	}
 
-	if alias := aliases[cmd.Name()]; alias != "" {
+	if alias := aliases[cmd.Name()]; alias != "" && !cmd.HasAlias(alias) {
 		cmd.Aliases = append(cmd.Aliases, alias)
-		cmd.SuggestFor = []string{alias}
 	}
-
-	aliasEnvironmentFlag(cmd)
+	cmd.SuggestFor = cmd.Aliases
 
 	if !cmd.Runnable() { // cobra would answer any argument with the help and exit code 0
-		cmd.Args = func(cmd *cobra.Command, args []string) error { return cli.UnknownSubcommand(cmd, args) }
+		cmd.Args = cli.UnknownSubcommand
 		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
+		addCommonFlags(cmd)
 		return
 	}
 
+	resolveModelOfSite(cmd)
+	addCommonFlags(cmd)
+	addEnvironmentDefault(cmd, s, h)
+	explainArgumentErrors(cmd, s)
+}
+
+// resolveModelOfSite wraps RunE, so that --site may name a project in place of the folder of its model.
+func resolveModelOfSite(cmd *cobra.Command) {
 	site := reach.SiteFlag(cmd)
 	run := cmd.RunE
-	if site != nil && run != nil {
-		cmd.RunE = func(cmd *cobra.Command, args []string) error {
-			return errors.Join(site.Value.Set(appdir.ModelOf(site.Value.String())), run(cmd, args))
-		}
+	if site == nil || run == nil {
+		return
 	}
 
-	validate := cmd.Args
-	cmd.Args = func(cmd *cobra.Command, args []string) error {
-		if err := cli.CheckArguments(cmd, validate, args); err != nil {
-			return i18n.Errorf("%w; usage: %s", err, help.In(s.Language()).Usage(cmd))
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := site.Value.Set(appdir.ModelOf(site.Value.String())); err != nil {
+			return err
 		}
-		return cli.CheckExclusiveFlags(cmd)
+
+		return run(cmd, args)
 	}
 }
 
-// aliasEnvironmentFlag lets a command that has either --at or --to accept the other flag as an alias.
-func aliasEnvironmentFlag(cmd *cobra.Command) {
-	name := "at"
-	alias := "to"
-	if cmd.Flags().Lookup(name) == nil {
-		name, alias = alias, name
-	}
+// explainArgumentErrors wraps the validation of the arguments, so that its errors show the usage of the command.
+func explainArgumentErrors(cmd *cobra.Command, s cli.Streams) {
+	validate := cmd.Args
 
-	if cmd.Flags().Lookup(name) == nil {
-		return
-	}
-
-	_ = cmd.Flags().SetAnnotation(name, help.FlagAlias, []string{alias}) // the flag exists
-
-	cmd.Flags().SetNormalizeFunc(func(_ *pflag.FlagSet, typed string) pflag.NormalizedName {
-		if typed == alias {
-			typed = name
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if err := cli.CheckArguments(cmd, validate, args); err != nil {
+			return usageError{i18n.Errorf("%w; usage: %s", err, help.In(s.Language()).Usage(cmd))}
 		}
-		return pflag.NormalizedName(typed)
-	})
+
+		if err := cli.CheckExclusiveFlags(cmd); err != nil {
+			return usageError{err}
+		}
+
+		return nil
+	}
 }

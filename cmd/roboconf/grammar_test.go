@@ -8,8 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
-	"github.com/roboconf/workbench/cmd/roboconf/internal/help"
-	"github.com/roboconf/workbench/model/diag"
 )
 
 func allCommands(cmd *cobra.Command) []*cobra.Command {
@@ -28,28 +26,6 @@ func TestEveryCommandIsInAGroupOfTheHelp(t *testing.T) {
 			!slices.Contains([]string{"lsp", "version", "help", "completion"}, cmd.Name()) {
 			t.Errorf("%s is in no group", cmd.Name())
 		}
-	}
-}
-
-// A command that takes an environment takes it by both flags, and its application by --site.
-func TestEnvironmentsAreNamedInOneWay(t *testing.T) {
-	n := 0
-	for _, cmd := range allCommands(rootCommand(cli.Streams{}, newHost(nil))) {
-		if !strings.Contains(help.In(diag.English).Page(cmd), "(also") {
-			continue
-		}
-
-		n++
-
-		for _, flag := range []string{"--at", "--to", "--site"} {
-			if err := cmd.ParseFlags([]string{flag, "x"}); err != nil {
-				t.Errorf("%s: %v", cmd.CommandPath(), err)
-			}
-		}
-	}
-
-	if n < 25 {
-		t.Errorf("only %d commands take an environment", n)
 	}
 }
 

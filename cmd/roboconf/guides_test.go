@@ -111,7 +111,9 @@ func parseLine(line string) error {
 }
 
 func parseArguments(args []string) error {
-	cmd, rest, err := rootCommand(cli.Streams{}, newHost(nil)).Find(args)
+	root := rootCommand(cli.Streams{}, newHost(nil))
+
+	cmd, rest, err := root.Find(prepareArguments(root, args))
 	if err != nil {
 		return err
 	}

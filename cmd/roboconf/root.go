@@ -2,9 +2,7 @@ package main
 
 import (
 	"context"
-	"errors"
 	"io"
-	"maps"
 	"os"
 	"os/signal"
 	"slices"
@@ -14,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/access"
-	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/authoring"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/backups"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
@@ -28,8 +25,6 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/up"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/variables"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/workbench"
-	"github.com/roboconf/workbench/runtime/build"
-	"github.com/roboconf/workbench/tui/theme"
 )
 
 // run runs the program and returns its exit code.
@@ -44,38 +39,13 @@ func run(args []string, s cli.Streams) int {
 
 	s.FindLanguage(args)
 	root := rootCommand(s, h)
-	root.SetArgs(preferFolderOverCommand(args))
+	root.SetArgs(prepareArguments(root, args))
 
 	ran, err := root.ExecuteContextC(ctx)
-	var other cli.ExitCode
-	switch {
-	case errors.As(err, &other):
-		return int(other)
-	case err == nil:
-		return cli.ExitFine
-	case errors.Is(err, cli.ErrProblems):
-		return cli.ExitProblems
-	case ctx.Err() != nil && !errors.Is(err, build.ErrInterrupted):
-		s.Notify("%s: interrupted", ran.CommandPath())
-		return cli.ExitUse
-	}
+	asJSON := wantsJSON(ran) || (errorCode(err) == codeUsage && hasJSONFlag(args))
+	reportError(ctx, s, ran, err, asJSON)
 
-	s.Notify("%s %v", s.ErrStyles().Paint(theme.Severe, ran.CommandPath()+":"), err)
-	return cli.ExitUse
-}
-
-// preferFolderOverCommand returns the arguments with "./" before DIR in "roboconf DIR", if DIR is the folder of an
-// application and also the name of an alias or of a command that a later version added. The command line thereby keeps
-// its meaning.
-func preferFolderOverCommand(args []string) []string {
-	words := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg == "--plain" })
-	later := slices.AppendSeq([]string{"class", "config", "exec", "forward", "kit"}, maps.Values(aliases))
-	if len(words) == 1 && slices.Contains(later, words[0]) && appdir.IsApplication(words[0]) {
-		args = slices.Clone(args)
-		args[slices.Index(args, words[0])] = "./" + words[0]
-	}
-
-	return args
+	return exitCodeOf(err)
 }
 
 // rootCommand builds the command tree. The documentation is generated from it.
@@ -127,11 +97,11 @@ func rootCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	root.SetIn(s.In)
 	root.SetOut(s.Out)
 	root.SetErr(s.Err)
-	root.SetFlagErrorFunc(flagError)
+	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return usageError{flagError(cmd, err)} })
 	addInGroups(root, subcommands(s, h))
 	acceptSamples(s, root)
 	addHelp(root, s)
-	applyGrammar(root, s)
+	applyGrammar(root, s, h)
 
 	return root
 }

@@ -55,8 +55,8 @@ var commandSynonyms = []struct{ words, commands string }{
 
 // flagSynonyms maps the flags of similar tools to our flags that do the same, with the best match first.
 var flagSynonyms = map[string][]string{
-	"env": {"at", "to"}, "environment": {"at", "to"}, "target": {"at", "to"}, "app": {"site"}, "dir": {"site"},
-	"dry-run": {"plan"}, "json": {"format"}, "output": {"format"}, "detach": {"until"}, "tail": {"follow"},
+	"environment": {"env"}, "target": {"env"}, "app": {"dir"}, "output": {"format", "json"},
+	"detach": {"until"}, "tail": {"follow"},
 	"force": {"yes", "confirm"}, "auto-approve": {"yes", "confirm"}, "yes": {"confirm"}, "y": {"confirm"},
 }
 
@@ -120,7 +120,7 @@ func flagError(cmd *cobra.Command, err error) error {
 	}
 
 	typed := missing.GetSpecifiedName()
-	if cmd.Name() == "up" && (typed == "at" || typed == "to") {
+	if cmd.Name() == "up" && slices.Contains([]string{"e", "env", "at", "to"}, typed) {
 		advice = "up runs on this host; for an environment, use roboconf push --to ENVIRONMENT"
 	} else if cmd.Name() == "exec" && len(cmd.Flags().Args()) > 1 {
 		advice = "if it is for the program, write -- before the program, as in: roboconf exec web -- ls -l"

@@ -8,6 +8,12 @@ import (
 	"github.com/roboconf/workbench/runtime/environment/setup"
 )
 
+// EnvironmentVariable is the variable that gives -e its default.
+const EnvironmentVariable = "ROBOCONF_ENV"
+
+// Local is the value of -e that stands for this computer.
+const Local = "local"
+
 // AddCommand returns the command line that adds an environment, with all possible values of --on. name must already be
 // quoted for the shell.
 func AddCommand(dir, name string) string {

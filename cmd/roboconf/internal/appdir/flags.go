@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
@@ -19,6 +20,14 @@ func CompleteEnvironmentName(_ *cobra.Command, args []string, _ string) ([]strin
 // SiteUsage describes the flag --site of a command that acts on a deployment.
 const SiteUsage = "folder or name of the application (default: this project; outside of projects, the only deployment)"
 
+// FolderUsage describes the flag -C of a command that acts on files.
+const FolderUsage = "folder of the application (default: this folder)"
+
+// NamedTwiceError returns the error for a command line that names the application with an argument and with -C.
+func NamedTwiceError(argument string) error {
+	return i18n.Errorf("the application is named twice, as %s and with -C; remove one of them", argument)
+}
+
 // AddSite adds --site to a command whose arguments do not name the application.
 func AddSite(cmd *cobra.Command, to *string) {
 	cmd.Flags().StringVar(to, "site", "", SiteUsage)
@@ -31,7 +40,7 @@ func CompleteEnvironments(cmd *cobra.Command, flag string) {
 	) ([]string, cobra.ShellCompDirective) {
 		dir := Of(args)
 		if named := cmd.Flags().Lookup("site"); named != nil {
-			dir = cmp.Or(named.Value.String(), dir)
+			dir = ModelOf(cmp.Or(named.Value.String(), dir))
 		}
 		return environment.List(dir), cobra.ShellCompDirectiveNoFileComp
 	}); err != nil {

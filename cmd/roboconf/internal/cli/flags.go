@@ -60,6 +60,12 @@ func FormatFlag(cmd *cobra.Command, to *string, usage string, formats ...string)
 	}
 }
 
+// JSONUsage describes the flag --json.
+const JSONUsage = "print JSON"
+
+// JSONFlag defines --json for a command that prints only text or JSON.
+func JSONFlag(cmd *cobra.Command, to *bool) { cmd.Flags().BoolVar(to, "json", false, JSONUsage) }
+
 // subcommandSynonyms maps the subcommands of similar tools to our subcommand that does the same.
 var subcommandSynonyms = map[string]string{
 	"delete": "remove", "add": "set", "create": "set", "get": "show",

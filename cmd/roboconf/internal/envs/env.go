@@ -49,8 +49,7 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 func envApplication(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string) (setup.Application, error) {
 	named := reach.SiteFlag(cmd).Value.String()
 	if named != "" && len(args) > 0 {
-		const text i18n.Text = "the application is named twice, as %s and by --site; leave one out"
-		return setup.Application{}, i18n.Errorf(text, args[0])
+		return setup.Application{}, appdir.NamedTwiceError(args[0])
 	}
 
 	dir := workspace.ProjectOf(cmp.Or(named, appdir.Of(args)))

@@ -30,9 +30,6 @@ func In(lang diag.Language) Translator {
 	return func(english string) string { return cmp.Or(locale.FrenchHelp()[english], english) }
 }
 
-// FlagAlias is the annotation of a flag that has a second name.
-const FlagAlias = "alias"
-
 // Page returns the help of a command. Only the command lines of examples can be wider than Width.
 func (tr Translator) Page(cmd *cobra.Command) string {
 	cmd.InitDefaultHelpFlag()
@@ -114,7 +111,7 @@ func (tr Translator) formatFlags(set *pflag.FlagSet) string {
 	var rows [][2]string
 	set.VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden {
-			rows = append(rows, [2]string{tr.flagName(f), tr.flagUsage(f) + tr.flagNotes(f)})
+			rows = append(rows, [2]string{tr.flagName(f), tr.flagUsage(f) + tr.flagDefault(f)})
 		}
 	})
 	return formatTable(rows)
@@ -149,22 +146,18 @@ func (tr Translator) flagUsage(f *pflag.Flag) string {
 	return strings.ReplaceAll(tr(f.Usage), "`", "")
 }
 
-// flagNotes returns the remarks that follow the description of a flag: its alias and its default value.
-func (tr Translator) flagNotes(f *pflag.Flag) (notes string) {
-	for _, alias := range f.Annotations[FlagAlias] {
-		notes += " " + fmt.Sprintf(tr("(also --%s)"), alias)
-	}
-
+// flagDefault returns the remark about the default value that follows the description of a flag.
+func (tr Translator) flagDefault(f *pflag.Flag) string {
 	value := f.DefValue
 	if slices.Contains([]string{"", "0", "0s", "false", "[]"}, value) {
-		return notes
+		return ""
 	}
 
 	if f.Value.Type() == "string" {
 		value = strconv.Quote(value)
 	}
 
-	return notes + " " + fmt.Sprintf(tr("(default %s)"), value)
+	return " " + fmt.Sprintf(tr("(default %s)"), value)
 }
 
 // Completions translates, in place, the descriptions of a command, its flags and its subcommands that cobra passes to a

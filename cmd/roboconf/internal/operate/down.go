@@ -79,7 +79,11 @@ func runDown(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string, vo
 		h.AnnounceEnvironment(reference, d)
 	}
 
-	reach.EnableConfirmation(cmd, s, d.Client)
+	if volumes || byDefault {
+		reach.EnableStrictConfirmation(cmd, s, d.Client)
+	} else {
+		reach.EnableConfirmation(cmd, s, d.Client)
+	}
 
 	err = removeDeployment(cmd.Context(), s, d, api.RemovalRequest{Lost: lostHosts(cmd), Volumes: volumes})
 	if !errors.Is(err, api.ErrNoDeployment) {

@@ -155,7 +155,7 @@ func confirmOwners(ctx context.Context, s cli.Streams, c *client.Client, names [
 
 // removeVolumes removes volumes by name. In an environment, the user may first have to confirm its name.
 func removeVolumes(cmd *cobra.Command, s cli.Streams, c *client.Client, q api.VolumeRemovalRequest) error {
-	reach.EnableConfirmation(cmd, s, c)
+	reach.EnableStrictConfirmation(cmd, s, c)
 	removed := func(name string) error {
 		s.Notify("removed %s", name)
 		return nil

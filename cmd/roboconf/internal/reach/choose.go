@@ -50,6 +50,10 @@ func (h *Host) CurrentScope() (Scope, error) {
 	scope := Scope{Project: appdir.CurrentProject()}
 	all, damaged := host.List()
 	for _, f := range all {
+		if h.LocalOnly && f.Environment != "" {
+			continue
+		}
+
 		if scope.Project == nil || scope.Project.Owns(f.Source) {
 			scope.Own = append(scope.Own, f)
 		} else {

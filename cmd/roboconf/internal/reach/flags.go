@@ -120,7 +120,7 @@ func (h *Host) PrependApplication(cmd *cobra.Command, beginsWithApp func(args []
 			return i18n.Errorf("%s is a part of this application, and also the name of another one; "+
 				"to choose the other one, write --site %s", args[0], shellword.Join(args[0]))
 		case *application != "" && given:
-			return i18n.Errorf("the application is named twice, as %s and by --site; leave one out", args[0])
+			return appdir.NamedTwiceError(args[0])
 		case *application != "":
 			args = append([]string{*application}, args...)
 		case !given && beginsWithApp != nil:

@@ -32,6 +32,8 @@ type Host struct {
 	Progress func(i18n.Text)
 	// Reopen is only set in a preview build. See tui.Config.
 	Reopen func(dir string) error
+	// LocalOnly is set by "-e local". Commands then never fall back to an environment.
+	LocalOnly bool
 
 	connections map[string]Deployed // by reference
 	closers     []func() error

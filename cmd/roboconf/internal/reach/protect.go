@@ -40,8 +40,19 @@ func (h *Host) ChooseToChange(cmd *cobra.Command, s cli.Streams) (Deployed, erro
 }
 
 // EnableConfirmation configures a client to confirm dangerous requests with the value of --confirm, or else by asking
-// the user in the terminal. The server decides which requests need a confirmation.
+// the user in the terminal. The server decides which requests need a confirmation. With --yes, the user is treated like
+// a script, for which the server only requires the name of a protected environment.
 func EnableConfirmation(cmd *cobra.Command, s cli.Streams, c *client.Client) {
+	EnableStrictConfirmation(cmd, s, c)
+
+	if yes, _ := cmd.Flags().GetBool("yes"); yes { // a command without the flag always asks
+		c.Caller.Interactive = false
+	}
+}
+
+// EnableStrictConfirmation is like EnableConfirmation, but ignores --yes. It is for requests that delete data, and for
+// an environment that the user has not named.
+func EnableStrictConfirmation(cmd *cobra.Command, s cli.Streams, c *client.Client) {
 	terminal := cli.TerminalOf(s.In)
 	c.Caller.Confirmed, _ = cmd.Flags().GetString("confirm") // the commands that call this have the flag
 	c.Caller.Interactive = terminal != nil

@@ -107,6 +107,7 @@ func (w *writer) showDiff(ctx context.Context, c *client.Client, p api.Plan) err
 func flagsOfPlan(cmd *cobra.Command) (flags []string) {
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch {
+		case !cli.HasOwnValue(f):
 		case slices.Contains([]string{"plan", "faults", "format", "to", "site", "as", "lang", "upgrade"}, f.Name):
 		case f.Value.Type() != "bool":
 			flags = append(flags, "--"+f.Name, f.Value.String())
