@@ -45,6 +45,11 @@ func checkQuery(q api.PlanQuery, environment string) error {
 		return api.ErrBadRequest.Errorf("live reload has its own order: leave out atOnce")
 	case q.Live && environment != "":
 		return api.ErrRefused.Errorf("saved files are never applied to the environment %s; push them", environment)
+	case len(q.Services) > 0 && q.Back:
+		return api.ErrBadRequest.Errorf("a rollback applies to a whole release, so it takes no services")
+	case len(q.Services) > 0 && environment != "":
+		return api.ErrRefused.Errorf("the environment %s is always deployed as a whole, so leave out the services",
+			environment)
 	}
 
 	return nil
@@ -60,6 +65,7 @@ func planOptionsOf(q api.PlanQuery) release.Wanted {
 		Live:       q.Live,
 		FreePorts:  q.FreePorts,
 		NoRollback: q.NoRollback,
+		Services:   q.Services,
 	}
 }
 

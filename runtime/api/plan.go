@@ -25,6 +25,9 @@ type PlanQuery struct {
 	NoRollback bool `json:"noRollback,omitempty"`
 	// FreePorts lets a free port of the host replace a fixed one that is in use.
 	FreePorts bool `json:"freePorts,omitempty"`
+	// Services limits the plan to these services and to what they need. The other services are neither started nor
+	// updated nor stopped. Environments refuse such plans.
+	Services []string `json:"services,omitempty"`
 	// Files is the digest of an Upload to use instead of the application's folder. A gateway uses the last upload of
 	// its client.
 	Files      string `json:"files,omitempty"`
@@ -87,6 +90,10 @@ type Plan struct {
 	Same bool `json:"same,omitempty"` // the files are the same as in the current release
 	// Behind are the paths of the instances that still run older files or values after the steps.
 	Behind []string `json:"behind,omitempty"`
+	// Omitted are the services in the files that the plan does not create, because the query names other services.
+	Omitted []string `json:"omitted,omitempty"`
+	// NotUpdated are the services that differ from the files and stay as they are, for the same reason.
+	NotUpdated []string `json:"notUpdated,omitempty"`
 	// Rollout is the open rollout of these files. Applying the plan continues and follows it.
 	Rollout *status.RolloutStatus `json:"rollout,omitempty"`
 	// Phases is the number of the plan's numbered lines, if a search has ordered the steps. The plan's rehearsal then

@@ -66,6 +66,18 @@ func ResultFor(c Cause, path string) Result {
 	return Result{Failed, c, path}
 }
 
+// Worst returns the first of the results whose cause takes precedence over the others, or Settled if none has a cause.
+func Worst(results ...Result) Result {
+	worst := ResultFor("", "")
+	for _, r := range results {
+		if r.Cause.precedes(worst.Cause) {
+			worst = r
+		}
+	}
+
+	return worst
+}
+
 // Progresses reports whether the wait will end without intervention. Callers put a time limit on all other waits.
 func (r Result) Progresses() bool { return r.Cause == Working || r.Cause == Updating }
 

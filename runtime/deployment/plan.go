@@ -80,6 +80,7 @@ type Plan struct {
 	oldAgents             []string        // the machines whose agents are upgraded first
 	version               *api.AppVersion // the release that a rollback returns to, otherwise nil
 	release               release.Choice
+	selection             selection
 	settingsPlan          settingsPlan
 	dataLoss              offsite.Loss
 	ports                 platform.PortPlan
@@ -251,7 +252,12 @@ func checkedApplicationName(source string) (string, error) {
 func (p *planner) makePlan(
 	ctx context.Context, t *template.Template, app managerd.App, files release.Choice,
 ) (Plan, error) {
-	c := Plan{New: app.Name == "", Before: app, files: t, name: p.Name, environment: p.Environment}
+	t, selected, err := p.selectServices(ctx, t, app, files)
+	if err != nil {
+		return Plan{}, err
+	}
+
+	c := Plan{New: app.Name == "", Before: app, files: t, name: p.Name, environment: p.Environment, selection: selected}
 	c.deployedFiles = asDeployed(t, app)
 	stored := p.storedSecrets(t.App)
 	granted := p.grantedSecretsWith(p.plannedSettingsDir())
@@ -279,8 +285,10 @@ func (p *planner) makePlan(
 		return c, err
 	}
 
+	selected.keepUntouched(replaced)
 	overlaps := p.planOverlaps(ctx, c, files, replaced, found)
-	c.Diff, c.Warnings = p.computeSteps(t, app, files, replaced, overlaps), p.sharedHostWarnings()
+	c.Diff = p.computeSteps(t, app, files, replaced, overlaps, selected.Untouched)
+	c.Warnings = p.sharedHostWarnings()
 	if c.Diff.Conflict != nil {
 		c.Blockers = []i18n.Text{c.Diff.Conflict.Headline()}
 		return c, nil
@@ -377,12 +385,13 @@ func (p *planner) addGeneralNotes(c *Plan) {
 // computeSteps returns the steps that bring a deployment to the state of its files.
 func (p *planner) computeSteps(
 	t *template.Template, app managerd.App, files release.Choice, replaced map[string]plan.Replacement,
-	overlaps overlapDecisions,
+	overlaps overlapDecisions, untouched []string,
 ) plan.Plan {
 	w := wantedState(t, files.Wanted)
 	w.Overlap = overlaps.kinds
 	w.Snapshots = overlaps.snapshots
 	w.Replace = replaced
+	w.Untouched = untouched
 	w.First = p.findHandovers(asDeployed(t, app), app)
 	w.Context = p.digestContext(t.Targets) + p.limitsText()
 	w.FixedHosts = p.Platform().HostsStay

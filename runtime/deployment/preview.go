@@ -234,6 +234,7 @@ func (p *planner) completePlan(
 	}
 
 	c.Notes = slices.Concat(c.Notes, c.rolloutNotes(), p.pushNotes(ctx, *c))
+	c.reviewSelection()
 	p.planRollback(c, files)
 	p.compareWithCurrent(c, files)
 	c.untrusted, err = trusted.Missing(p.Source, c.Uses)

@@ -109,7 +109,7 @@ func (s *Running) planFor(ctx context.Context, w release.Wanted) (Plan, error) {
 	files.Compare(t, app)
 	if proposed := s.proposed.Swap(nil); proposed.isCurrent(p.inputsDigest(t, app, files)) {
 		c := proposed.plan
-		c.files = t
+		c.files = withInstances(t, c.files.App.Instances) // The plan may have selected some services.
 		c.release = files
 		return c, nil
 	}
@@ -134,7 +134,7 @@ func (p *planner) inputsDigest(t *template.Template, app api.App, files release.
 	flags := []bool{
 		files.Restart, files.AtOnce, files.Back, files.Live, files.FreePorts, files.NoRollback, p.unadmitted, p.pushing,
 	}
-	return sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %d %t %q %q %q %q", files.Content, files.Dir, files.Release,
+	return sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %d %t %q %q %q %q %q", files.Content, files.Dir, files.Release,
 		app.Name, app.Version, flags, p.digestContext(t.Targets), p.settingsFingerprint(),
-		files.Revisions, p.grantedSecretsWith(p.plannedSettingsDir())))
+		files.Revisions, files.Services, p.grantedSecretsWith(p.plannedSettingsDir())))
 }

@@ -134,5 +134,6 @@ func (c Plan) releaseChange(by api.Caller) release.Change {
 		From:     by.Folder,
 		Origin:   api.ParseOrigin(by.Origin),
 		Warnings: c.rollbackWarnings,
+		Partial:  c.selection.Partial,
 	}
 }

@@ -20,7 +20,9 @@ func (s *Running) knownState(app managerd.App) managerd.App {
 		return app.Stored()
 	}
 
-	return app
+	kept, _ := s.releases.List(app) // Plans report a damaged index.
+
+	return kept.Current().Partial.Narrow(app)
 }
 
 // Present returns the state of the application as it is reported to users, see knownState.

@@ -48,6 +48,8 @@ func (c Plan) Summary() api.Plan {
 	p.MissingImages = c.missingImages
 	p.Same = c.release.Same
 	p.Behind = c.Diff.Outdated
+	p.Omitted = c.selection.Omitted
+	p.NotUpdated = c.selection.behindServices()
 	p.Phases = len(c.Diff.Phases)
 
 	// The server adds the remedies that it has simulated.
@@ -199,7 +201,12 @@ func (s *Running) planAndBegin(ctx context.Context, w release.Wanted, agree func
 		return 0, err
 	}
 
+	orBack := w.OrBack || c.rollsBack
 	c.release.OrBack = c.release.OrBack || c.rollsBackLater()
+	if orBack && c.hasFailingUntouched() {
+		orBack = false
+		c.release.OrBack = true
+	}
 
 	r, err := s.releases.Add(c.releaseChange(api.CallerOf(ctx)))
 	if err != nil {
@@ -220,7 +227,7 @@ func (s *Running) planAndBegin(ctx context.Context, w release.Wanted, agree func
 	}
 
 	return r.Number, s.auditAt(ctx, began, action, func() error {
-		_, err := s.Begin(ctx, c, r.Number, w.OrBack || c.rollsBack)
+		_, err := s.Begin(ctx, c, r.Number, orBack)
 		return err
 	})
 }
@@ -250,6 +257,10 @@ func (s *Running) applyEmptyPlan(ctx context.Context, c Plan) (number int, err e
 		if err == nil {
 			err = s.applySettings(ctx, c)
 		}
+	}
+
+	if err == nil {
+		err = s.recordSelection(c)
 	}
 
 	if err != nil || !c.release.OrBack {

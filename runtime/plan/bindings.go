@@ -96,7 +96,7 @@ func (p *planner) findReruns() {
 
 	g := p.want.App.Graph
 	for path, i := range model.Walk(p.have.Instances) {
-		if !g.Policy(i.Component).Job || p.isRemoved(path) {
+		if !g.Policy(i.Component).Job || p.isRemoved(path) || p.isUntouched(path) {
 			continue
 		}
 

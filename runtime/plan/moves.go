@@ -150,7 +150,7 @@ func (w *stepWriter) writeModelChanges() {
 		for _, s := range w.have.Statuses {
 			isUnreachable := s.Machine && s.State == lifecycle.Problem && !s.SetupFailed
 			stays := !w.isRemoved(s.Path) && !w.willReplace(s.Path)
-			if w.want.Resume && isUnreachable && stays {
+			if w.want.Resume && isUnreachable && stays && !w.isUntouched(s.Path) {
 				w.addStep(Step{Kind: Start, Path: s.Path, Reason: StartReason(s), Op: manager.StartAlone{Path: s.Path}})
 			}
 		}

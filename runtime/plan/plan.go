@@ -64,6 +64,8 @@ type Want struct {
 	FixedHosts bool
 	// Replace has, by path, the machines that differ from the files in settings that only a new machine can get.
 	Replace map[string]Replacement
+	// Untouched lists the paths of the machines on which nothing is started, restarted or upgraded.
+	Untouched []string
 	// Overlap says, by path, which machines of images get a temporary replica first.
 	Overlap map[string]Overlap
 	// Snapshots has, by the path of a machine, the folders that its trial replica must not share with it.

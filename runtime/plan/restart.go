@@ -111,6 +111,9 @@ func (f restartFinder) visitChildren(parentPath, machine string, children []*mod
 		case f.removedPaths[path]:
 			// An instance that is removed needs no restart.
 
+		case f.isUntouched(path):
+			// It keeps the version that it runs.
+
 		case f.isMachine(i):
 			f.visitChildren(path, path, i.Children, false)
 

@@ -198,7 +198,7 @@ func (f unitFinder) placeExisting(path string, i *model.Instance, u *unit) {
 
 	rerunIndex := slices.IndexFunc(f.reruns, func(r rerun) bool { return r.path == path })
 	canStart := !isUnreachable || f.status[f.machineOf(path)].SetupFailed
-	starts := f.want.Resume && startReason != "" && canStart
+	starts := f.want.Resume && startReason != "" && canStart && !f.isUntouched(path)
 	isReplaced := u != nil && u.replacesMachine
 
 	switch {

@@ -74,6 +74,8 @@ func (p *planner) startUnstarted() (unchanged int) {
 		// Other steps decide its state. A replaced instance gets its state back, but has none after a failure.
 		case addSteps != nil && !p.steps[addSteps[0]-1].addsInstance(s.Path):
 		// The instance is removed with its replaced parent.
+		case p.isUntouched(s.Path):
+			unchanged++
 		case p.restartAt[s.Path] && manager.IsBroken(s.State, s.Failure):
 			// Its restart repairs the instance.
 		case p.want.Resume && reason != "":
@@ -86,6 +88,11 @@ func (p *planner) startUnstarted() (unchanged int) {
 	}
 
 	return unchanged
+}
+
+// isUntouched reports whether an instance is one of Want.Untouched, or is on one of them.
+func (p *planner) isUntouched(path string) bool {
+	return slices.ContainsFunc(p.want.Untouched, func(machine string) bool { return model.Within(path, machine) })
 }
 
 // delaysRestarts reports whether an instance keeps failing while other instances of its component are going to be

@@ -26,6 +26,8 @@ type Wanted struct {
 	Foreign bool
 	// Deployed selects the files of the current release if they were Foreign, for a client that cannot see the folder.
 	Deployed bool
+	// Services are the names of the only services to deploy, with what they need. If it is empty, all are deployed.
+	Services []string
 
 	undoes int // see Release.Undoes
 }
@@ -94,6 +96,7 @@ func (p *Choice) Compare(t *template.Template, app api.App) {
 	// A stalled rollout gets a new plan, which also starts what it waits for.
 	p.Resumes = rollout.State != manager.RolloutStalled && !rollout.Settling() &&
 		(current.Restart || !p.Restart) && (current.AtOnce || !p.AtOnce)
+	p.Resumes = p.Resumes && (p.Back || slices.Equal(current.Partial.Services, slices.Sorted(slices.Values(p.Services))))
 	p.Restart = p.Restart || current.Restart
 	p.AtOnce = p.AtOnce || current.AtOnce
 }

@@ -51,6 +51,8 @@ type Release struct {
 	Unproven []string `json:"unproven,omitempty"`
 	// Revisions holds the revisions of the secrets of the instances when the release began.
 	Revisions manager.Revisions `json:"revisions,omitempty"`
+	// Partial is set if only some services of the files were deployed.
+	Partial Partial `json:"partial,omitzero"`
 }
 
 func (r Release) hasSameFiles(other Release) bool {
@@ -93,7 +95,7 @@ func (list List) find(number int) (Release, bool) {
 // previousGood returns the last good release before the current one.
 func (list List) previousGood() (Release, bool) {
 	for _, r := range slices.Backward(list[:max(0, len(list)-1)]) {
-		if r.Result == api.ReleaseGood {
+		if r.Result == api.ReleaseGood || r.precedes(list.Current()) {
 			return r, true
 		}
 	}
@@ -127,10 +129,11 @@ func isOutdated(st manager.Status) bool { return st.Upgrade != 0 || st.Outdated 
 // numberRunBy returns the number of the release that an instance runs, or 0 if it runs none or that is not known.
 func (list List) numberRunBy(st manager.Status) int {
 	current := list.Current()
+	isBehind := isOnAny(st.Path, current.Partial.Behind)
 	switch {
 	case st.Machine || st.State == lifecycle.NotDeployed:
 		return 0
-	case !isOutdated(st) && !current.isUnproven(st) && st.Age != rollout.Old:
+	case !isOutdated(st) && !current.isUnproven(st) && st.Age != rollout.Old && !isBehind:
 		return current.Number
 	}
 

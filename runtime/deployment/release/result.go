@@ -16,7 +16,7 @@ import (
 
 // isFullyDeployed reports whether the application has settled, and every instance runs the release.
 func (r Release) isFullyDeployed(app api.App) bool {
-	if len(app.OutdatedContainers) > 0 {
+	if len(app.OutdatedContainers) > 0 || len(r.Partial.Behind) > 0 {
 		return false
 	}
 
@@ -40,12 +40,12 @@ func failureReason(app api.App) i18n.Text {
 }
 
 // crashAfterRollout describes a service that keeps crashing right after the last rollout, or an image that the rollout
-// has deployed and that stays down. It returns "" if there is none.
-func crashAfterRollout(app api.App) i18n.Text {
+// has deployed and that stays down. It returns "" if there is none. The services on the idle machines do not count.
+func crashAfterRollout(app api.App, idle []string) i18n.Text {
 	const crashes = 3
 	for _, st := range app.Statuses {
 		f := st.Failure
-		if f == nil || f.Operation != lifecycle.Crashed ||
+		if f == nil || f.Operation != lifecycle.Crashed || isOnAny(st.Path, idle) ||
 			!f.Time.After(app.Rollout.Began) || f.Time.Sub(app.Rollout.Ended) >= probation {
 			continue
 		}
@@ -71,7 +71,7 @@ func (r Release) evaluateResult(app api.App, stuck bool) (result api.Result, rea
 	switch own := rollout.Release == r.Number; {
 	case r.Number == 0 || r.Relapsed:
 	case r.Result == api.ReleaseGood:
-		if reason := crashAfterRollout(app); own && reason != "" {
+		if reason := crashAfterRollout(app, r.Partial.Idle); own && reason != "" {
 			return api.ReleaseFailed, reason
 		}
 	// A gate has aborted the rollout.

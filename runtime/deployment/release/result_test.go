@@ -37,7 +37,7 @@ func TestNewImageThatStaysDownFailsItsRelease(t *testing.T) {
 		app.Statuses = []manager.Status{
 			{Path: "/web", Since: began.Add(c.created)}, {Path: "/web/web", Component: "Web", Crashes: 1, Failure: f},
 		}
-		if got := crashAfterRollout(app); got.String() != c.want {
+		if got := crashAfterRollout(app, nil); got.String() != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}

@@ -168,6 +168,8 @@ func (s *Store) AddTo(st *api.Status, app api.App) {
 	for n, now := range app.Statuses {
 		st.Instances[n].Release = kept.RunBy(now).Name()
 	}
+
+	kept.Current().Partial.addTo(st)
 }
 
 // Change is a plan that is about to be applied.
@@ -181,6 +183,7 @@ type Change struct {
 	From     string // see Release
 	Origin   api.Origin
 	Warnings []i18n.Text // see api.Release
+	Partial  Partial
 }
 
 // Add stores the release of a plan before its rollout begins. If the current release already has these files, Add
@@ -201,6 +204,7 @@ func (s *Store) Add(c Change) (Release, error) {
 	}
 
 	list = list.withCurrent(func(r *Release) {
+		r.setPartial(c.Partial)
 		r.reopen(c.OrBack)
 		r.Plan = c.Digest
 		r.Restart = c.Restart
