@@ -36,7 +36,7 @@ func (d *Draft) formOf(name string) Form {
 	switch c := d.graph().Component(name); {
 	case c != nil && c.Extends.Name == "App":
 		return SourceForm
-	case c != nil && d.files.exists(generatedFile(name)):
+	case c != nil && d.files.exists(GeneratedFile(name)):
 		return ImageForm
 	}
 	return ""
@@ -155,7 +155,7 @@ func (d *Draft) switchForm(p *program) error {
 		}
 	}
 
-	for _, file := range []string{recipeOf(p.Name), dockerfileOf(p.Name), generatedFile(p.Name)} {
+	for _, file := range []string{recipeOf(p.Name), dockerfileOf(p.Name), GeneratedFile(p.Name)} {
 		d.files.remove(file)
 	}
 

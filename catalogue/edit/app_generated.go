@@ -42,8 +42,8 @@ type generatedImage struct {
 	Services map[detect.Service]map[string]string `json:"services"`
 }
 
-// generatedFile returns the path of the file that stores the generatedImage of a program.
-func generatedFile(app string) string { return path.Join("graph", app, ".generated.json") }
+// GeneratedFile returns the path of the file that stores the generatedImage of a program.
+func GeneratedFile(app string) string { return path.Join("graph", app, ".generated.json") }
 
 func recipeOf(component string) string { return path.Join("graph", component, load.RecipeFile) }
 
@@ -63,7 +63,7 @@ func joinLines(lines []string) string {
 
 // readGenerated reads the record of what AddApp last generated for a program.
 func readGenerated(fsys fs.FS, app string) (g generatedImage, err error) {
-	file := generatedFile(app)
+	file := GeneratedFile(app)
 	data, err := fs.ReadFile(fsys, file)
 	if err != nil {
 		return g, err
@@ -117,14 +117,12 @@ func (d *Draft) mergeGenerated(app string, current generatedImage) error {
 			continue
 		}
 
-		text, conflicts := merge.File(name, before[name], d.text(name), after[name])
-		d.setText(name, text)
-		if text == "" {
-			d.files.remove(name)
-		}
+		merged := merge.File(name, before[name], d.text(name), after[name])
+		d.SetFile(name, merged.Text)
 
-		for _, conflict := range conflicts {
-			d.note("%s: %s", name, conflict)
+		for _, conflict := range merged.Conflicts {
+			d.note("kept your version: %s", conflict.In(name))
+			d.conflicts = append(d.conflicts, conflict.In(name))
 		}
 	}
 
@@ -134,8 +132,8 @@ func (d *Draft) mergeGenerated(app string, current generatedImage) error {
 	e.SetIndent("", "  ")
 	_ = e.Encode(current) // it has only texts and numbers
 
-	if strings.ReplaceAll(d.text(generatedFile(app)), "\r\n", "\n") != data.String() {
-		d.setText(generatedFile(app), data.String())
+	if strings.ReplaceAll(d.text(GeneratedFile(app)), "\r\n", "\n") != data.String() {
+		d.setText(GeneratedFile(app), data.String())
 	}
 
 	return nil
@@ -211,7 +209,7 @@ func (d *Draft) updateImages() error {
 // Outdated checks whether the images that AddApp added to the model in dir still match their programs. It returns a
 // message for the first image that does not, with the command that fixes it, or "" if all match.
 func Outdated(ctx context.Context, dir string) i18n.Text {
-	files, _ := fs.Glob(os.DirFS(dir), generatedFile("*")) // the pattern is valid
+	files, _ := fs.Glob(os.DirFS(dir), GeneratedFile("*")) // the pattern is valid
 	if len(files) == 0 {
 		return ""
 	}

@@ -196,7 +196,7 @@ func TestAnApplicationKeepsItsFormUntilTheUserChooses(t *testing.T) {
 	p.change(p.addApp(App{Form: SourceForm}))
 	p.has(graphFile, "extends: App;", "facets: app-job;", "!ShopWebMachine", "!ShopReportMachine")
 	p.has(instancesFile, "count: 3;", "for: Shop;")
-	p.lacks(dockerfile, webRecipe, generatedFile("Shop"))
+	p.lacks(dockerfile, webRecipe, GeneratedFile("Shop"))
 }
 
 func TestTheProjectsOwnDockerfileIsBuilt(t *testing.T) {
@@ -258,11 +258,11 @@ func TestOptionsThatAFormLacksAreRefused(t *testing.T) {
 func TestAGeneratedFileOfAnotherFormatIsRefused(t *testing.T) {
 	p := withFlask(t)
 	p.change(p.addApp(App{}))
-	p.write(generatedFile("Shop"), `{"format": 2}`)
+	p.write(GeneratedFile("Shop"), `{"format": 2}`)
 	p.refuses(p.addApp(App{}), "upgrade roboconf")
-	p.write(generatedFile("Shop"), `<<<<<<<`)
+	p.write(GeneratedFile("Shop"), `<<<<<<<`)
 	p.refuses(p.addApp(App{}), "restore it")
-	p.write(generatedFile("Shop"), `{"format": 1, "source": ".", "recipes": {}, "services": {}}`)
+	p.write(GeneratedFile("Shop"), `{"format": 1, "source": ".", "recipes": {}, "services": {}}`)
 	p.change(p.addApp(App{}))
 }
 

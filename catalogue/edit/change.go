@@ -144,7 +144,7 @@ func (f File) writeDiff(out *strings.Builder, lang diag.Language) {
 		to = "/dev/null"
 	}
 
-	if path.Base(f.Name) == path.Base(generatedFile("")) { // its content duplicates the other files
+	if path.Base(f.Name) == path.Base(GeneratedFile("")) { // its content duplicates the other files
 		out.WriteString(locale.In(lang, "Files %s and %s differ\n", from, to))
 		return
 	}

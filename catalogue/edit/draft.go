@@ -41,6 +41,8 @@ type Draft struct {
 	serviceMapApp *model.Application
 
 	notes, cautions []i18n.Text
+	// conflicts lists the edits of generated files that were kept although their program has changed.
+	conflicts []i18n.Text
 	// title, subject and code are copied into the Change.
 	title         i18n.Text
 	subject, code string
@@ -50,7 +52,7 @@ type Draft struct {
 // written.
 func Open(dir string) (*Draft, error) {
 	dir = filepath.Join(dir, filepath.FromSlash(load.Dir(os.DirFS(dir), load.Options{}, nil).Base))
-	if err := recoverFolder(dir); err != nil {
+	if err := Recover(dir); err != nil {
 		return nil, err
 	}
 	return openReadOnly(dir)
@@ -129,6 +131,14 @@ func (d *Draft) setText(name, text string) {
 	data, _ := form.Encode(text)
 	d.files.write(name, data, mode)
 	d.loaded = nil
+}
+
+// SetFile replaces the text of a file, or removes the file if text is empty.
+func (d *Draft) SetFile(name, text string) {
+	d.setText(name, text)
+	if text == "" {
+		d.files.remove(name)
+	}
 }
 
 // createIfMissing writes a file in the draft unless it exists. It returns true if it has created the file.

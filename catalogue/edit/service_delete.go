@@ -205,7 +205,7 @@ func (ed *serviceEditor) deleteRecipe(component string) {
 	dir := path.Dir(recipeOf(component))
 	own := []string{recipeOf(component)}
 	if ed.formOf(component) == ImageForm {
-		own = append(own, dockerfileOf(component), generatedFile(component))
+		own = append(own, dockerfileOf(component), GeneratedFile(component))
 		if g, _ := readGenerated(ed.files, component); joinLines(g.Dockerfile) != ed.text(dockerfileOf(component)) {
 			ed.caution("your edits of %s are deleted", dockerfileOf(component))
 		}

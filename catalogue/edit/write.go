@@ -144,8 +144,8 @@ func (t transaction) removeEmptyParents(name string) {
 	}
 }
 
-// recoverFolder rolls back a change that a killed process left unfinished in dir.
-func recoverFolder(dir string) error {
+// Recover rolls back a change that a killed process left unfinished in dir.
+func Recover(dir string) error {
 	if _, err := os.Lstat(filepath.Join(dir, stagingDir)); err != nil {
 		return nil
 	}

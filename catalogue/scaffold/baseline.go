@@ -53,6 +53,10 @@ type baseline struct {
 	// Local holds the servers that were created for a hard-coded address. They stay when the code no longer has the
 	// address.
 	Local map[detect.Service]detect.Local `json:"local,omitempty"`
+	// Profiles lists the Compose profiles that the user enabled for all environments.
+	Profiles []string `json:"profiles,omitempty"`
+	// Inputs is nil in the models of versions that did not update a model automatically.
+	Inputs *inputs `json:"inputs,omitempty"`
 	// Files holds the lines of each generated file, so that version control shows small differences.
 	Files map[string][]string `json:"files"`
 
@@ -107,6 +111,22 @@ func (b baseline) fileTexts() map[string]string {
 	return texts
 }
 
+// setFiles records the generated files of an application.
+func (b *baseline) setFiles(app *compose.Application) {
+	b.Files = map[string][]string{}
+	for _, f := range app.Files {
+		b.Files[f.Name] = strings.Split(f.Text, "\n")
+	}
+}
+
+// projectName returns the name of the Compose project in the first run, or "" if it is not known.
+func (b baseline) projectName() string {
+	if b.Inputs == nil {
+		return ""
+	}
+	return b.Inputs.Project
+}
+
 // debianRelease returns the Debian release of the first run. The release never changes, because the data of a database
 // fit only one release.
 func (b baseline) debianRelease() debian.Release {
@@ -136,6 +156,7 @@ func (b baseline) withOptions(root string, o InitOptions) (baseline, error) {
 			Files:      b.Files,
 			LabDotenv:  b.LabDotenv,
 			AppendOnly: b.AppendOnly,
+			Inputs:     b.Inputs,
 		}
 	}
 
@@ -157,7 +178,11 @@ func (b baseline) withOptions(root string, o InitOptions) (baseline, error) {
 	b.Port = cmp.Or(o.Port, b.Port)
 	b.App = cmp.Or(o.App, b.App)
 	b.Start = cmp.Or(o.Start, b.Start)
-	b.Keep = slices.Compact(slices.Sorted(slices.Values(slices.Concat(b.Keep, o.Keep))))
+	b.Keep = union(b.Keep, o.Keep)
+
+	if len(o.Profiles) > 0 {
+		b.Profiles = union(o.Profiles)
+	}
 
 	hasNewChoices := len(o.From)+len(o.Needs) > 0
 	if b.Format != plainFormat || hasNewChoices || compose.Find(root) == "" {
@@ -201,4 +226,9 @@ func (b baseline) withOptions(root string, o InitOptions) (baseline, error) {
 		return b, err
 	}
 	return b.withListing(root, listing)
+}
+
+// union returns the items of all lists, sorted and without duplicates.
+func union[T cmp.Ordered](lists ...[]T) []T {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
 }

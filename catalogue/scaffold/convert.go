@@ -39,18 +39,16 @@ func isManifest(name string) bool {
 // lookupEnvFunc returns a variable of the shell.
 type lookupEnvFunc = func(name string) (string, bool)
 
-// convert converts the files of the project into an application, using the choices in b.
-func (b baseline) convert(ctx context.Context, root string, env lookupEnvFunc) (*compose.Application, error) {
-	source := compose.Source{
-		Root:      root,
-		Model:     filepath.Join(root, workspace.ModelFolder),
-		LookupEnv: env,
-		Port:      b.Port,
-		Shared:    len(b.Packages) > 0,
-		Balancer:  b.Balancer,
-		Debian:    b.debianRelease(),
-	}
-
+// convert converts the files of the project into an application, using the choices in b. source provides the variables
+// and the profiles.
+func (b baseline) convert(ctx context.Context, root string, source compose.Source) (*compose.Application, error) {
+	source.Root = root
+	source.Model = filepath.Join(root, workspace.ModelFolder)
+	source.Port = b.Port
+	source.Shared = len(b.Packages) > 0
+	source.Balancer = b.Balancer
+	source.Debian = b.debianRelease()
+	source.ProjectName = b.projectName()
 	source.FixedPorts = !b.PortRanges
 	source.DotenvEverywhere = !b.LabDotenv
 	source.RedisDumpsOnly = !b.AppendOnly
@@ -78,7 +76,7 @@ func (b baseline) convert(ctx context.Context, root string, env lookupEnvFunc) (
 	choseComposeFile := len(b.From) > 0 && len(names) > 0 && !compose.IsDockerfile(names[0])
 	if b.Format != plainFormat && !choseComposeFile {
 		source.Describe = func(dockerfile string) (*compose.Program, error) {
-			return b.detectProgram(ctx, root, manifest, dockerfile)
+			return b.detectProgram(ctx, source, manifest, dockerfile)
 		}
 	}
 
@@ -92,7 +90,10 @@ func (b baseline) convert(ctx context.Context, root string, env lookupEnvFunc) (
 
 // detectProgram detects the program of a project. If the project has a Dockerfile, it only detects the services that
 // the program needs.
-func (b baseline) detectProgram(ctx context.Context, root, manifest, dockerfile string) (*compose.Program, error) {
+func (b baseline) detectProgram(
+	ctx context.Context, source compose.Source, manifest, dockerfile string,
+) (*compose.Program, error) {
+	root := source.Root
 	files, err := gitfiles.Files(ctx, root, workspace.ModelFolder)
 	if err != nil && dockerfile == "" { // the project's own Dockerfile has no such limits
 		return nil, err
@@ -116,6 +117,9 @@ func (b baseline) detectProgram(ctx context.Context, root, manifest, dockerfile 
 	choices.Debian = b.debianRelease()
 	choices.Volumes = b.volumeNames()
 	p := &compose.Program{Project: detect.NewProject(os.DirFS(root), names, choices), Dockerfile: dockerfile}
+	if source.OnRead != nil {
+		p.Project.OnRead = func(name string) { source.OnRead(filepath.Join(root, filepath.FromSlash(name))) }
+	}
 
 	if dockerfile != "" {
 		p.Description = detect.Services(all.Languages(), p.Project)

@@ -20,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/packages"
+	"github.com/roboconf/workbench/model/textfile"
 )
 
 // InitOptions are the user's choices for init. An option that is not set keeps its value from the previous run.
@@ -33,6 +34,10 @@ type InitOptions struct {
 	Keep, Needs []string
 	// Balancer is parsed by compose.ParseBalancer.
 	Balancer string
+	// Profiles lists the Compose profiles to enable in all environments. They take precedence over COMPOSE_PROFILES.
+	Profiles []string
+	// EnvFiles are read in place of .env. They are not remembered.
+	EnvFiles []string
 	// Reset discards the choices of the previous run.
 	Reset bool
 	// Language is the language of the comments in new files.
@@ -51,11 +56,15 @@ type Plan struct {
 	Changes []Change
 	// Conflicts name the parts that both the user and the project changed. The user's version stays.
 	Conflicts []i18n.Text
+	// Warnings describe other effects of the changes.
+	Warnings []i18n.Text
 
+	root     string
+	options  InitOptions
 	packages []detect.Service // the packages to add
 	balancer compose.Balancer // the balancer to add
 	baseline baseline
-	language diag.Language
+	previous string // the encoded baseline on which the plan is based
 }
 
 // Change describes a change to one file. An empty text means that the file does not exist.
@@ -74,7 +83,7 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 			"roboconf new NAME --from-compose FILE", root)
 	}
 
-	p := &Plan{Model: filepath.Join(root, workspace.ModelFolder), language: o.Language}
+	p := &Plan{Model: filepath.Join(root, workspace.ModelFolder), root: root, options: o}
 	old, err := readBaseline(p.Model)
 	entries, listErr := os.ReadDir(p.Model)
 	p.New = errors.Is(listErr, fs.ErrNotExist) || (listErr == nil && len(entries) == 0)
@@ -92,23 +101,31 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 		return nil, err
 	}
 
-	p.App, err = p.baseline.convert(ctx, root, o.LookupEnv)
-	if err != nil {
+	c := &conversion{choices: p.baseline}
+	c.source = compose.Source{LookupEnv: o.LookupEnv, EnvFiles: o.EnvFiles, Profiles: p.baseline.Profiles}
+	if err := c.run(ctx, root); err != nil {
 		return nil, err
 	}
 
+	p.App = c.app
 	if err := o.checkApplied(p.App); err != nil {
 		return nil, err
 	}
 
-	p.planPackages(old)
+	if err := checkProfiles(p.App, o.Profiles); err != nil {
+		return nil, err
+	}
+
+	p.baseline.Inputs = c.inputs(ctx, root)
+	if len(p.baseline.Profiles) == 0 {
+		p.baseline.Inputs.Profiles = p.App.VariableProfiles
+	}
+
+	p.planPackages(old, p.baseline.Needs)
+	p.previous = old.encode()
 	p.baseline.Name = p.App.Name
 	p.baseline.Balancer = p.App.Balancer
-
-	p.baseline.Files = map[string][]string{}
-	for _, f := range p.App.Files {
-		p.baseline.Files[f.Name] = strings.Split(f.Text, "\n")
-	}
+	p.baseline.setFiles(p.App)
 
 	if p.New {
 		return p, nil
@@ -141,8 +158,9 @@ func (o InitOptions) checkApplied(app *compose.Application) error {
 	return nil
 }
 
-// planPackages finds the packages that the program needs and that init has not added before.
-func (p *Plan) planPackages(old baseline) {
+// planPackages finds the packages that the program needs and that init has not added before. Those in chosen
+// are added again if the user has removed them.
+func (p *Plan) planPackages(old baseline, chosen []detect.Service) {
 	if p.App.Balancer != old.Balancer {
 		p.balancer = p.App.Balancer
 	}
@@ -153,20 +171,20 @@ func (p *Plan) planPackages(old baseline) {
 			p.baseline.Local[b.Service] = *b.Local
 		}
 
-		wantedAgain := slices.Contains(p.baseline.Needs, b.Service) && !p.hasPackage(b.Service)
+		wantedAgain := slices.Contains(chosen, b.Service) && !p.hasPackage(b.Service)
 		if b.Server == "" && (wantedAgain || !slices.Contains(old.Packages, b.Service)) {
 			p.packages = append(p.packages, b.Service)
 		}
 	}
 
-	p.baseline.Packages = slices.Compact(slices.Sorted(slices.Values(slices.Concat(old.Packages, p.packages))))
+	p.baseline.Packages = union(old.Packages, p.packages)
 
 	for _, s := range old.Packages {
 		isNeeded := slices.ContainsFunc(p.App.Bindings, func(b compose.Binding) bool {
 			return b.Service == s && !b.Added
 		})
 		if !isNeeded && p.hasPackage(s) {
-			p.Conflicts = append(p.Conflicts,
+			p.Warnings = append(p.Warnings,
 				i18n.Textf("%s stays with its data, though the program no longer gets it; "+
 					"to remove it: roboconf packages remove %[1]s", s))
 		}
@@ -188,20 +206,11 @@ func (p *Plan) addPackages(ctx context.Context, dir string) error {
 	}
 
 	d, err := edit.Open(dir)
-	if err == nil && p.balancer != compose.NoBalancer {
-		err = d.Add(ctx, edit.Service{Ref: catalogue.Ref{Location: string(p.balancer)}})
-	}
-
-	for _, s := range p.packages {
-		if err == nil {
-			err = d.Add(ctx, edit.Service{
-				Ref: catalogue.Ref{Location: string(s)},
-				For: []string{compose.ProgramComponent},
-			})
-		}
-	}
-
 	if err != nil {
+		return err
+	}
+
+	if err := p.draftPackages(ctx, d); err != nil {
 		return err
 	}
 
@@ -210,13 +219,63 @@ func (p *Plan) addPackages(ctx context.Context, dir string) error {
 		return err
 	}
 
-	c.Translate(p.language)
+	c.Translate(p.options.Language)
 	return c.Write(ctx)
 }
 
-// Apply writes the model. A new model is created atomically. In an existing model, each file is replaced atomically and
-// the baseline is written last, so that another run completes an interrupted run.
+// draftPackages adds the balancer and the servers of the program to a draft.
+func (p *Plan) draftPackages(ctx context.Context, d *edit.Draft) error {
+	if p.balancer != compose.NoBalancer {
+		if err := d.Add(ctx, edit.Service{Ref: catalogue.Ref{Location: string(p.balancer)}}); err != nil {
+			return err
+		}
+	}
+
+	for _, s := range p.packages {
+		service := edit.Service{Ref: catalogue.Ref{Location: string(s)}, For: []string{compose.ProgramComponent}}
+		if err := d.Add(ctx, service); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// Apply writes the model. It waits for other processes that do the same, and plans again if the model has changed since
+// the plan was made.
 func (p *Plan) Apply(ctx context.Context) error {
+	unlock, err := lockModel(ctx, p.Model)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+
+	if p.isOvertaken() {
+		again, err := PlanInit(ctx, p.root, p.options)
+		if err != nil {
+			return err
+		}
+		*p = *again
+	}
+
+	return p.write(ctx)
+}
+
+// isOvertaken reports whether the baseline, or a file that the plan changes, was modified after the plan was made.
+func (p *Plan) isOvertaken() bool {
+	if current, _ := readBaseline(p.Model); current.encode() != p.previous { // a new model has no baseline
+		return true
+	}
+
+	return slices.ContainsFunc(p.Changes, func(c Change) bool {
+		text, _, _ := textfile.ReadFile(filepath.Join(p.Model, filepath.FromSlash(c.Name))) // a missing file is empty
+		return text != c.Before
+	})
+}
+
+// write creates a new model atomically. In an existing model, each file is replaced atomically and the baseline is
+// written last, so that another run completes an interrupted run.
+func (p *Plan) write(ctx context.Context) error {
 	if p.New {
 		if err := p.createModel(ctx); err != nil {
 			return i18n.Errorf("create %s: %w", p.Model, err)
@@ -264,7 +323,7 @@ func (p *Plan) createModel(ctx context.Context) error {
 			return err
 		}
 
-		if err := Translate(tmp, p.language); err != nil {
+		if err := Translate(tmp, p.options.Language); err != nil {
 			return err
 		}
 
@@ -307,7 +366,7 @@ func OutdatedReason(ctx context.Context, model string, env lookupEnvFunc) i18n.T
 
 	var app *compose.Application
 	if err == nil {
-		app, err = b.convert(ctx, root, env)
+		app, err = b.convert(ctx, root, compose.Source{LookupEnv: env, Profiles: b.Profiles})
 	}
 
 	switch {

@@ -53,7 +53,6 @@ func converted(t *testing.T, root string, o InitOptions) string {
 }
 
 func TestComposeFileSelectsTheFiles(t *testing.T) {
-	type variables = map[string]string
 	for _, c := range []struct {
 		dotenv string
 		shell  variables

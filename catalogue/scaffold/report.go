@@ -138,14 +138,16 @@ const maxNamedServices = 4
 
 // Findings returns a line for each thing that the conversion changed or left out. A finding that several services share
 // has the position of the first service. Findings that need an action by the user come last, next to the prompt.
-func Findings(app *compose.Application) (lines []i18n.Text) {
+func Findings(app *compose.Application) []i18n.Text { return findingLines(app.Notes) }
+
+func findingLines(notes []compose.Note) (lines []i18n.Text) {
 	type finding struct {
 		compose.Note
 		services []string
 	}
 
 	var findings []finding
-	for _, n := range app.Notes {
+	for _, n := range notes {
 		index := slices.IndexFunc(findings, func(f finding) bool { return f.Key == n.Key && f.Text == n.Text })
 
 		if n.Fate == compose.Kept || n.Fate == compose.Idle {
@@ -196,7 +198,9 @@ func (p *Plan) Report() []i18n.Text {
 		lines = append(lines, i18n.RawAll(strings.Split(strings.TrimSuffix(unified, "\n"), "\n"))...)
 	}
 
+	lines = append(lines, p.Warnings...)
 	for _, conflict := range p.Conflicts {
+		conflict = i18n.Textf("kept your version: %s", conflict)
 		french := strings.Split(locale.In(diag.French, conflict), "\n") // the translation has the same line breaks
 		for n, line := range strings.Split(conflict.String(), "\n") {
 			lines = append(lines, i18n.Bilingual(i18n.Raw(line), i18n.Raw(french[min(n, len(french)-1)])))

@@ -25,13 +25,19 @@ func (p *Plan) planChanges(before, after map[string]string) error {
 			return i18n.Errorf("read %s: %w", file, err)
 		}
 
-		merged, conflicts := merge.File(name, before[name], current, after[name])
-		if merged != current {
-			p.Changes = append(p.Changes, Change{name, current, merged})
+		merged := merge.File(name, before[name], current, after[name])
+		if merged.Text != current {
+			p.Changes = append(p.Changes, Change{name, current, merged.Text})
 		}
 
-		for _, conflict := range conflicts {
-			p.Conflicts = append(p.Conflicts, i18n.Textf("%s/%s: %s", workspace.ModelFolder, name, conflict))
+		for _, conflict := range merged.Conflicts {
+			p.Conflicts = append(p.Conflicts, conflict.In(workspace.ModelFolder+"/"+name))
+		}
+
+		for _, r := range merged.Rescaled {
+			p.Warnings = append(p.Warnings, i18n.Textf(
+				"the replica count of %s is now %d, as in %s; you had set it to %d",
+				r.Name, r.To, p.App.Sources[0], r.From))
 		}
 	}
 

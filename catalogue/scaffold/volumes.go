@@ -11,9 +11,8 @@ import (
 	"github.com/roboconf/workbench/model/properties"
 )
 
-// volumeNames returns the names of the volumes that init generated last, keyed by their folder in the container.
-func (b baseline) volumeNames() map[string]string {
-	names := map[string]string{}
+// namedVolumes returns the mounts of named volumes in the recipes that init generated last.
+func (b baseline) namedVolumes() (volumes []image.Volume) {
 	texts := b.fileTexts()
 	for _, file := range slices.Sorted(maps.Keys(texts)) {
 		if path.Base(file) != load.RecipeFile {
@@ -21,10 +20,27 @@ func (b baseline) volumeNames() map[string]string {
 		}
 		for _, item := range image.Items(properties.Parse(texts[file]).Value(image.KeyVolumes)) {
 			if v, err := image.ParseVolume(item); err == nil && v.Kind == image.Named {
-				names[strings.ReplaceAll(v.Target, "$$", "$")] = v.Source
+				volumes = append(volumes, v)
 			}
 		}
 	}
 
+	return volumes
+}
+
+// volumeNames returns the names of the generated volumes, keyed by their folder in the container.
+func (b baseline) volumeNames() map[string]string {
+	names := map[string]string{}
+	for _, v := range b.namedVolumes() {
+		names[strings.ReplaceAll(v.Target, "$$", "$")] = v.Source
+	}
 	return names
+}
+
+// mountedVolumes returns the sorted names of the generated volumes.
+func (b baseline) mountedVolumes() (names []string) {
+	for _, v := range b.namedVolumes() {
+		names = append(names, v.Source)
+	}
+	return union(names)
 }

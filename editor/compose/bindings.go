@@ -205,7 +205,7 @@ func (c *conversion) placeholderFiller(provided detect.Service, s types.ServiceC
 		for _, name := range names[:len(names)-1] {
 			if value, set := s.Environment[name]; set && value != nil {
 				return strings.TrimSuffix(*value, passMark)
-			} else if set || (len(s.EnvFiles) > 0 && c.dotenv[name] != "") {
+			} else if set || (len(s.EnvFiles) > 0 && c.dotenvValue(name) != "") {
 				return "${" + name + "}"
 			}
 		}
@@ -260,5 +260,5 @@ func ServerURL(provided detect.Service, host string, variables map[string]string
 		s.Environment[name] = &value
 	}
 
-	return new(conversion).placeholderFiller(provided, s)("{url}")
+	return (&conversion{reader: &reader{}}).placeholderFiller(provided, s)("{url}")
 }

@@ -123,6 +123,8 @@ func (c *conversion) serviceDockerfile(s *service) (d *dockerfile, file string) 
 			file = lower
 		}
 
+		c.source.willRead(file)
+
 		var err error
 		if text, err = readText(file); err != nil && !isFile(file) {
 			return nil, file

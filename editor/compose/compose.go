@@ -40,6 +40,22 @@ type Source struct {
 	Model string
 	// LookupEnv returns a variable of the shell. If it is nil, there are no such variables.
 	LookupEnv func(name string) (string, bool)
+	// EnvFiles are read in place of .env, as with docker compose --env-file. A later file takes precedence.
+	EnvFiles []string
+	// FallbackDotenv holds the variables that stand in for a missing .env. With IgnoreDotenv, they are always used.
+	FallbackDotenv map[string]string
+	IgnoreDotenv   bool
+	// Profiles lists the enabled profiles. If it is nil, COMPOSE_PROFILES selects them.
+	Profiles []string
+	// Enabled lists the services that run whatever their profiles are. Unknown names are ignored.
+	Enabled []string
+	// ProjectName is the name of the Compose project if neither the files nor the variables give one. It defaults to
+	// the name of the folder.
+	ProjectName string
+	// OnRead, if it is not nil, is called with each file that the conversion reads or looks for, even if it then fails.
+	OnRead func(file string)
+	// OnVariable, if it is not nil, is called with each variable that is looked up, except COMPOSE_PROFILES and PWD.
+	OnVariable func(name string, v Variable)
 	// Port is the port on which the program of a Dockerfile listens. If it is 0, the port is detected.
 	Port uint16
 	// FixedPorts publishes the program exactly at its usual ports, instead of the first free ports from there on.
@@ -67,6 +83,13 @@ func (s Source) withAbsoluteFolders(dir string) (_ Source, err error) {
 		s.Model, err = filepath.Abs(cmp.Or(s.Model, s.Root))
 	}
 	return s, err
+}
+
+// willRead reports a file to OnRead.
+func (s Source) willRead(file string) {
+	if s.OnRead != nil {
+		s.OnRead(file)
+	}
 }
 
 // displayBase returns the folder to which the file names in notes are relative: Root if it contains dir, otherwise dir.
@@ -99,6 +122,12 @@ type Application struct {
 	Balancer Balancer
 	// Sources lists the files that were read, under the names that notes use.
 	Sources []string
+	// ProjectName is the name of the Compose project.
+	ProjectName string
+	// VariableProfiles lists the profiles in COMPOSE_PROFILES, whether or not they were used.
+	VariableProfiles []string
+	// HasDotenv reports whether a .env file exists, or Source.EnvFiles replaces it.
+	HasDotenv bool
 	// Secrets is always empty.
 	//
 	// Deprecated: a secret value stays where the project keeps it.
@@ -119,6 +148,9 @@ type Service struct {
 	// Copies is the number of instances of the service.
 	Copies int
 	Job    bool
+	// Profiles lists the profiles of the service. Disabled means that it has no instance because of them.
+	Profiles []string
+	Disabled bool
 	// Ports lists the published ports, and Mounts the mounted folders and files of the host, in the short syntax of
 	// Compose.
 	Ports, Mounts []string
@@ -133,6 +165,8 @@ type Note struct {
 	Key, Text string
 	// At is where the key is written.
 	At Position
+	// Local means that the note depends on this computer, such as on its variables or on a file that git ignores.
+	Local bool
 
 	reason i18n.Text
 }
@@ -194,6 +228,7 @@ func ReadFrom(ctx context.Context, from Source, name string) (*Application, erro
 	c := newConversion(r, project, name)
 	c.noteUnreadFiles()
 	c.noteVariables()
+	c.markNotesLocal(0)
 
 	if err := c.addMissingProgram(); err != nil {
 		return nil, err
@@ -216,6 +251,8 @@ type conversion struct {
 
 func newConversion(r *reader, project *types.Project, name string) *conversion {
 	app := &Application{Name: cmp.Or(name, applicationName(project.Name, r.dir))}
+	app.ProjectName = project.Name
+	app.HasDotenv = r.hasDotenv
 	for _, f := range r.details.ConfigFiles {
 		app.Sources = append(app.Sources, r.lines.displayName(f.Filename))
 	}
@@ -274,8 +311,19 @@ func (c *conversion) noteAt(at Position, service string, fate Fate, key string, 
 	})
 	words := strings.Fields(text.String())
 	n := Note{Service: service, Fate: fate, Key: key, Text: strings.Join(words, " "), At: at, reason: text}
-	if !slices.Contains(c.app.Notes, n) {
+	isSame := func(other Note) bool {
+		other.Local = false
+		return other == n
+	}
+	if !slices.ContainsFunc(c.app.Notes, isSame) {
 		c.app.Notes = append(c.app.Notes, n)
+	}
+}
+
+// markNotesLocal sets Local in the notes from the given index on.
+func (c *conversion) markNotesLocal(from int) {
+	for i := from; i < len(c.app.Notes); i++ {
+		c.app.Notes[i].Local = true
 	}
 }
 
@@ -298,6 +346,7 @@ type service struct {
 	// secrets are the random variables that the service exports, and importedVariables the variables that it imports.
 	secrets, importedVariables      []string
 	builtAfter                      []*service
+	isDisabled                      bool // none of its profiles is enabled
 	isJob                           bool // its program exits, and other services wait for its success
 	isBackend                       bool // a balancer publishes its port
 	publishedPorts, volumes, mounts []string

@@ -18,8 +18,13 @@ type dependency struct {
 // countReplicas sets the number of machines of each service. A service with a profile has none (compose-spec,
 // 15-profiles.md), unless the profile is selected or another service needs it.
 func (c *conversion) countReplicas() {
-	selected, _ := c.lookupVariable(profilesVariable)
-	profiles := strings.FieldsFunc(selected, func(r rune) bool { return r == ',' || r == ' ' })
+	selected := c.variable(profilesVariable).Value
+	c.app.VariableProfiles = strings.FieldsFunc(selected, func(r rune) bool { return r == ',' || r == ' ' })
+
+	profiles := c.source.Profiles
+	if profiles == nil {
+		profiles = c.app.VariableProfiles
+	}
 
 	running := map[*service]bool{nil: true}
 	var markRunning func(s *service)
@@ -38,7 +43,7 @@ func (c *conversion) countReplicas() {
 	}
 
 	for _, s := range c.services {
-		if s.HasProfile(profiles) {
+		if s.HasProfile(profiles) || slices.Contains(c.source.Enabled, s.Name) {
 			markRunning(s)
 		}
 	}
@@ -47,8 +52,10 @@ func (c *conversion) countReplicas() {
 		s.replicas = s.GetScale()
 		if !running[s] {
 			s.replicas = 0
-			c.note(s.Name, Changed, "profiles", "it has no instance; to run it, set %s=%s in .env and convert again",
-				profilesVariable, s.Profiles[0])
+			s.isDisabled = true
+			c.note(s.Name, Changed, "profiles", "it does not start by default; start it with: roboconf up --profile %s",
+				s.Profiles[0])
+			c.markNotesLocal(len(c.app.Notes) - 1)
 		}
 
 		if s.Deploy != nil && s.Deploy.Mode != "" && s.Deploy.Mode != "replicated" {

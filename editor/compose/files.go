@@ -16,6 +16,21 @@ import (
 // defaultFileNames are the files that Compose looks for, in its order (compose-go, cli/options.go: DefaultFileNames).
 var defaultFileNames = []string{"compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"}
 
+var (
+	overrideFileNames = []string{
+		"compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml",
+	}
+	dockerfileNames = []string{"Dockerfile", "Containerfile", "dockerfile"}
+)
+
+// UsualNames returns the names of the files that a conversion finds in a folder without being told.
+func UsualNames() []string {
+	return slices.Concat(defaultFileNames, overrideFileNames, dockerfileNames)
+}
+
+// IsOverrideFile reports whether a file has a name with which Compose merges it into the main file.
+func IsOverrideFile(file string) bool { return slices.Contains(overrideFileNames, filepath.Base(file)) }
+
 // Find returns the name of the file that describes the containers of a folder: a Compose file, or else a Dockerfile. It
 // returns "" if there is none. If COMPOSE_FILE is set for the folder, it returns the first file in that variable.
 func Find(dir string) string {
@@ -33,7 +48,7 @@ func FindUsual(dir string) string {
 
 // FindDockerfile is like Find, but ignores Compose files.
 func FindDockerfile(dir string) string {
-	return firstExistingFile(dir, "Dockerfile", "Containerfile", "dockerfile")
+	return firstExistingFile(dir, dockerfileNames...)
 }
 
 func firstExistingFile(dir string, names ...string) string {
@@ -50,7 +65,7 @@ func Variants(dir string) (names []string) {
 	entries, _ := os.ReadDir(dir) // an unreadable folder has no variants
 	for _, e := range entries {
 		name := e.Name()
-		isComposeFile := isYAML(name) && strings.Contains(name, "compose")
+		isComposeFile := IsYAML(name) && strings.Contains(name, "compose")
 		if !e.IsDir() && (IsDockerfile(name) || isComposeFile) {
 			names = append(names, name)
 		}
@@ -62,10 +77,11 @@ func Variants(dir string) (names []string) {
 func IsDockerfile(file string) bool {
 	name := strings.ToLower(filepath.Base(file))
 	hasDockerfileName := strings.Contains(name, "dockerfile") || strings.Contains(name, "containerfile")
-	return hasDockerfileName && !isYAML(name) && !strings.HasSuffix(name, ".dockerignore")
+	return hasDockerfileName && !IsYAML(name) && !strings.HasSuffix(name, ".dockerignore")
 }
 
-func isYAML(name string) bool {
+// IsYAML reports whether a file is named like a YAML file.
+func IsYAML(name string) bool {
 	return strings.HasSuffix(name, ".yml") || strings.HasSuffix(name, ".yaml")
 }
 
@@ -81,12 +97,8 @@ func findOverrideFile(file string) []string {
 		return nil
 	}
 
-	for _, name := range []string{"compose.override", "docker-compose.override"} {
-		for _, end := range []string{".yml", ".yaml"} {
-			if beside := filepath.Join(filepath.Dir(file), name+end); isFile(beside) {
-				return []string{beside}
-			}
-		}
+	if name := firstExistingFile(filepath.Dir(file), overrideFileNames...); name != "" {
+		return []string{filepath.Join(filepath.Dir(file), name)}
 	}
 
 	return nil
@@ -124,7 +136,7 @@ func (c *conversion) noteUnreadFiles() {
 	var unread []string
 	for _, name := range Variants(c.dir) {
 		name = c.lines.displayName(filepath.Join(c.dir, name))
-		if isYAML(name) && !slices.ContainsFunc(c.lines.files, func(f yamlFile) bool { return f.name == name }) {
+		if IsYAML(name) && !slices.ContainsFunc(c.lines.files, func(f yamlFile) bool { return f.name == name }) {
 			unread = append(unread, name)
 		}
 	}
@@ -142,7 +154,7 @@ func (c *conversion) noteUnreadFiles() {
 func (c *conversion) noteOtherDotenv() {
 	file := filepath.Join(c.dir, ".env")
 	inRoot := filepath.Join(c.source.Root, ".env")
-	if len(c.dotenv) == 0 || file == inRoot || !isFile(file) {
+	if len(c.dotenv) == 0 || len(c.source.EnvFiles) > 0 || file == inRoot || !isFile(file) {
 		return
 	}
 
@@ -157,7 +169,8 @@ func (c *conversion) noteOtherDotenv() {
 		root, relativePath(c.source.Root, file), c.lines.displayName(inRoot))
 }
 
-const resolvedNowNote i18n.Text = "the model has the value that its variables have now; after they change, convert again"
+const resolvedNowNote i18n.Text = "the model stores the current value of its variables, " +
+	"and uses it in every environment"
 
 // noteVariables reports the variables that a plan will lack, and the variables that the conversion has replaced with
 // their current values.

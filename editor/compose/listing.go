@@ -14,7 +14,7 @@ import (
 
 // The variables that select the files of a project ("Pre-defined environment variables" in the manual of Compose).
 const (
-	fileVariable      = "COMPOSE_FILE"
+	FileVariable      = "COMPOSE_FILE"
 	separatorVariable = "COMPOSE_PATH_SEPARATOR"
 )
 
@@ -46,8 +46,8 @@ func ReadListing(dir string, shell func(name string) (string, bool)) (Listing, e
 	}
 
 	var listing Listing
-	_, listing.FromShell = shell(fileVariable)
-	value, _ := lookup(fileVariable)
+	_, listing.FromShell = shell(FileVariable)
+	value, _ := lookup(FileVariable)
 	separator, _ := lookup(separatorVariable)
 	for name := range strings.SplitSeq(value, cmp.Or(separator, string(os.PathListSeparator))) {
 		if filepath.IsAbs(name) {
@@ -70,7 +70,7 @@ func readComposeSettings(file string, shell func(string) (string, bool)) (types.
 	}
 
 	text, _ := normalizeText(textfile.ReadFile(file)) // the conversion reports a file that it needs and cannot read
-	if !strings.Contains(text, fileVariable) && !strings.Contains(text, separatorVariable) {
+	if !strings.Contains(text, FileVariable) && !strings.Contains(text, separatorVariable) {
 		return settings, nil
 	}
 	return settings, readEnvFile(file, "", settings, lookupShellFirst(shell, settings))
@@ -95,10 +95,10 @@ func (l Listing) Check(dir string) error {
 
 		if l.FromShell {
 			return i18n.Errorf("%s in the shell names %s, which is not a file; correct or unset the variable",
-				fileVariable, name)
+				FileVariable, name)
 		}
 
-		return i18n.Errorf("%s in .env names %s, which is not a file; correct or remove that line", fileVariable, name)
+		return i18n.Errorf("%s in .env names %s, which is not a file; correct or remove that line", FileVariable, name)
 	}
 
 	return nil
@@ -118,7 +118,7 @@ func OwnListing(dir string, shell func(name string) (string, bool)) (Listing, er
 	}
 
 	return ReadListing(dir, func(name string) (string, bool) {
-		if name == fileVariable {
+		if name == FileVariable {
 			return "", false
 		}
 		return shell(name)

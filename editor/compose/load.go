@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -29,8 +27,10 @@ type reader struct {
 	source  Source
 	dir     string // the absolute folder of the first file
 	details types.ConfigDetails
-	dotenv  types.Mapping
 	lines   *lineIndex
+	// dotenv holds the variables of .env, or of what replaces it. See Application.HasDotenv.
+	dotenv    types.Mapping
+	hasDotenv bool
 	// missingVars holds the variables that have no value and no default. An entry is true if the file requires the
 	// variable.
 	missingVars map[string]bool
@@ -68,6 +68,8 @@ func newReader(s Source) (*reader, error) {
 	}
 
 	for _, name := range files {
+		s.willRead(name)
+
 		text, err := s.readInput(name)
 		if err != nil {
 			return nil, i18n.Errorf("read %s: %w", name, unwrapPathError(err))
@@ -78,37 +80,7 @@ func newReader(s Source) (*reader, error) {
 	}
 
 	r.details.WorkingDir = dir
-	r.dotenv, err = readDotenv(filepath.Join(dir, ".env"))
-	if err != nil || !s.Listed {
-		return r, err
-	}
-
-	inRoot, err := readDotenv(filepath.Join(r.source.Root, ".env"))
-	maps.Copy(r.dotenv, inRoot)
-	return r, err
-}
-
-// lookupVariable returns a variable of the shell, or else of .env.
-func (r *reader) lookupVariable(name string) (string, bool) {
-	if r.source.LookupEnv != nil {
-		if value, known := r.source.LookupEnv(name); known {
-			return value, true
-		}
-	}
-	return r.dotenv.Resolve(name)
-}
-
-// readDotenv returns the variables of a .env file. There are none if the file does not exist, or is a folder such as a
-// virtualenv.
-func readDotenv(file string) (types.Mapping, error) {
-	info, err := os.Stat(file)
-	isFolder := err == nil && info.IsDir()
-	if errors.Is(err, fs.ErrNotExist) || isFolder {
-		return types.Mapping{}, nil
-	}
-
-	env := types.Mapping{}
-	return env, readEnvFile(file, "", env, env.Resolve)
+	return r, r.loadDotenv()
 }
 
 // oddCharacterHint describes the first odd character in the files, such as a no-break space, because YAML reads it as a
@@ -181,10 +153,11 @@ func (r *reader) detailsWithoutEnv() types.ConfigDetails {
 
 // setLoaderOptions configures the library to load all profiles and to keep variables as written.
 func (r *reader) setLoaderOptions(o *loader.Options) {
-	named, _ := r.lookupVariable(projectVariable)
-	o.SetProjectName(cmp.Or(loader.NormalizeProjectName(cmp.Or(named, filepath.Base(r.dir))), "app"), named != "")
+	named, _ := r.lookupVariable(ProjectVariable)
+	name := loader.NormalizeProjectName(cmp.Or(named, r.source.ProjectName, filepath.Base(r.dir)))
+	o.SetProjectName(cmp.Or(name, "app"), named != "")
 	o.Profiles = []string{"*"}
-	o.ResourceLoaders = []loader.ResourceLoader{encodingGuard{r.dir, r.lines}}
+	o.ResourceLoaders = []loader.ResourceLoader{encodingGuard{r.dir, r.lines, r.source.willRead}}
 
 	// The env files and label files may be missing here.
 	o.SkipResolveEnvironment = true

@@ -201,6 +201,8 @@ func (c *conversion) readProcesses() (processes []process, err error) {
 	p := c.program
 
 	file := filepath.Join(c.dir, packages.Procfile)
+	c.source.willRead(file)
+
 	text := ""
 	if isFile(file) {
 		if text, err = readText(file); err != nil {

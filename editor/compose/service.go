@@ -164,6 +164,7 @@ func (c *conversion) convertEnvironment(s *service) {
 		} else if onDisk != "" && !isFile(onDisk) {
 			c.note(s.Name, ToDo, "env_file", "%s is missing; %s",
 				c.lines.displayName(onDisk), c.missingEnvAdvice(onDisk))
+			c.markNotesLocal(len(c.app.Notes) - 1)
 		}
 
 		keepsDotenv := c.source.DotenvEverywhere || (c.program != nil && c.program.KeepsDotenv)

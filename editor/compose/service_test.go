@@ -287,7 +287,7 @@ secrets: {key: {external: true}}
 7: build: it starts with s6-overlay
 8: env_file: .env.prod is missing; create it from the sample: cp .env.prod.example .env.prod
 9: network_mode: left out
-10: mem_limit: the model has the value
+10: mem_limit: the model stores the current value
 11: : NEEDED is required
 11: : without a value, and so empty: EMPTY;
 14: volumes: /var/run/docker.sock is outside of the project

@@ -59,6 +59,8 @@ func readEnvFile(file, format string, known types.Mapping, lookup dotenv.LookupF
 type encodingGuard struct {
 	dir   string
 	lines *lineIndex // receives the files that can be read
+	// onRead receives all files, even missing ones.
+	onRead func(file string)
 }
 
 func (g encodingGuard) absPath(name string) string {
@@ -70,7 +72,11 @@ func (g encodingGuard) absPath(name string) string {
 
 // Accept returns true for a file that Load must reject.
 func (g encodingGuard) Accept(name string) bool {
-	if info, err := os.Stat(g.absPath(name)); err != nil || !info.Mode().IsRegular() || !isYAML(name) {
+	if IsYAML(name) {
+		g.onRead(g.absPath(name))
+	}
+
+	if info, err := os.Stat(g.absPath(name)); err != nil || !info.Mode().IsRegular() || !IsYAML(name) {
 		return false
 	}
 

@@ -12,7 +12,7 @@ import (
 
 // The variables that Compose itself reads or sets.
 const (
-	projectVariable  = "COMPOSE_PROJECT_NAME"
+	ProjectVariable  = "COMPOSE_PROJECT_NAME"
 	profilesVariable = "COMPOSE_PROFILES"
 )
 
@@ -31,7 +31,7 @@ func (r *reader) substitute(text string, included template.Mapping) (string, err
 		}
 
 		value, known := included(name)
-		if known && name != projectVariable {
+		if known && name != ProjectVariable {
 			r.includeOnlyVars[name] = true
 		}
 

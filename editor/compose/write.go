@@ -65,6 +65,8 @@ func (c *conversion) generateFiles() {
 			Build:     s.keys[image.KeyBuild],
 			Copies:    s.replicas,
 			Job:       s.isJob,
+			Profiles:  s.Profiles,
+			Disabled:  s.isDisabled,
 			Ports:     s.publishedPorts,
 			Mounts:    s.mounts,
 		})
@@ -144,7 +146,7 @@ func (s *service) instanceDefinitions() string {
 
 // projectNameVariable matches the variable that Compose sets itself, or an escaped dollar sign.
 var projectNameVariable = regexp.MustCompile(
-	`\$(\$|` + projectVariable + `\b|\{` + projectVariable + `(:?[-?][^{}]*)?\})`)
+	`\$(\$|` + ProjectVariable + `\b|\{` + ProjectVariable + `(:?[-?][^{}]*)?\})`)
 
 // recipeText returns the text of a service's recipe.properties.
 func (c *conversion) recipeText(s *service) string {

@@ -38,6 +38,8 @@ type Project struct {
 	Findings []Finding
 	// Apps are the programs among which ChooseApp chose.
 	Apps []string
+	// OnRead, if it is not nil, is called with each file that Text reads or looks for.
+	OnRead func(name string)
 
 	fsys          fs.FS
 	textCache     map[string]string
@@ -127,6 +129,10 @@ func (p *Project) Glob(patterns ...string) (names []string) {
 
 // Text returns a file as UTF-8 with LF and without a byte order mark, or "" if the project does not have the file.
 func (p *Project) Text(name string) string {
+	if p.OnRead != nil {
+		p.OnRead(name)
+	}
+
 	text, err := p.readText(name)
 	if err != nil {
 		p.Fail(Place{File: name}, "%v", err)

@@ -2,119 +2,108 @@
 package merge
 
 import (
+	"fmt"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/locale"
-	"github.com/roboconf/workbench/model/properties"
 )
+
+// Result is a merged file.
+type Result struct {
+	// Text is the content of the file, or "" if the file must be removed.
+	Text string
+	// Conflicts lists the parts that both sides changed in different ways. Text has the user's version of them.
+	Conflicts []Conflict
+	// Rescaled lists the services whose number of replicas the project has changed, although the user had set another.
+	// Text has the number of the project, because the latest request wins, as with docker compose up.
+	Rescaled []Rescaled
+}
+
+// Conflict describes a part of a file that both the user and the project changed.
+type Conflict struct {
+	// Line is the line in the user's file. It starts at 1, and is 0 for the whole file.
+	Line int
+	Text i18n.Text
+}
+
+// In returns the conflict as FILE:LINE: TEXT.
+func (c Conflict) In(file string) i18n.Text {
+	if c.Line > 0 {
+		file = fmt.Sprintf("%s:%d", file, c.Line)
+	}
+	return i18n.Textf("%s: %s", file, c.Text)
+}
+
+// Rescaled is a change to the number of replicas of an instance.
+type Rescaled struct {
+	Name     string
+	From, To int
+}
 
 // Changed returns the names of the files that differ between two sets, sorted.
 func Changed(before, now map[string]string) []string {
-	return slices.DeleteFunc(keysOfBoth(before, now), func(name string) bool { return before[name] == now[name] })
+	names := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(now))
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return before[name] == now[name] })
 }
 
 // File merges a regenerated file into the user's version. It applies the difference between the previously generated
 // text (before) and the newly generated text (now) to the user's text (own). An empty text stands for a missing file.
-// The result keeps the user's line endings and the language of the user's comments. Each conflict describes an edit of
-// the user that was kept.
-func File(name, before, own, now string) (merged string, conflicts []i18n.Text) {
+// The result keeps the user's line endings and the language of the user's comments.
+func File(name, before, own, now string) Result {
 	lang := locale.LanguageOfFile(own, before)
 	before = locale.File(lang, before)
 	now = locale.File(lang, now)
-	merged, conflicts = mergeFile(name, before, strings.ReplaceAll(own, "\r\n", "\n"), now)
+
+	result := mergeFile(name, before, strings.ReplaceAll(own, "\r\n", "\n"), now)
 	if strings.Contains(own, "\r\n") {
-		merged = strings.ReplaceAll(merged, "\n", "\r\n")
+		result.Text = strings.ReplaceAll(result.Text, "\n", "\r\n")
 	}
 
-	return merged, conflicts
+	return result
 }
 
-func keysOfBoth[V any](a, b map[string]V) []string {
-	keys := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
-	slices.Sort(keys)
-	return slices.Compact(keys)
-}
+// mergeFile merges properties by key, graphs and instances by block and by property, and other files by line.
+func mergeFile(name, before, own, now string) Result {
+	conflict := func(line int, message i18n.Text) Result {
+		return Result{Text: own, Conflicts: []Conflict{{line, message}}}
+	}
 
-// mergeFile applies the difference between before and now to the user's own text: by key for properties, by definition
-// for graphs and instances, and by line otherwise. Where both changed, the user's text stays.
-func mergeFile(name, before, own, now string) (merged string, conflicts []i18n.Text) {
-	split := splitters[path.Ext(name)]
 	switch {
 	case own == before || own == now:
-		return now, nil
-	case now == "":
-		return own, []i18n.Text{"your version stays; the project no longer needs this file"}
+		return Result{Text: now}
 	case own == "":
-		return own, []i18n.Text{"it stays removed; the project has changed it"}
-	case split == nil:
-		if byLine := text.Merge(before, own, now); byLine.Conflicts == 0 {
-			return byLine.Text, nil
-		}
-		return own, []i18n.Text{i18n.Textf("your version stays; the project has changed it too, and now gives:\n%s",
-			strings.TrimSuffix(text.Unified(before, now), "\n"))}
+		return conflict(0, "you removed this file, but the project has changed it")
 	}
 
 	if !strings.HasSuffix(own, "\n") {
 		own += "\n"
 	}
 
-	old := split(before)
-	wanted := split(now)
-	for _, key := range keysOfBoth(old, wanted) {
-		current, ok := split(own)[key]
-		switch want := wanted[key]; {
-		case old[key].value == want.value || current.value == want.value:
-		case current.value != old[key].value && want.value == "":
-			conflicts = append(conflicts, i18n.Textf("your %s stays; the project no longer has it", key))
-		case current.value != old[key].value:
-			conflicts = append(conflicts, i18n.Textf("your edit of %s stays; the project now says: %s", key,
-				strings.Join(strings.Fields(now[want.start:want.end]), " ")))
-		case ok:
-			own = own[:current.start] + now[want.start:want.end] + own[current.end:]
-		default:
-			own += now[want.start:want.end]
-		}
+	if result, ok := mergeStructured(path.Ext(name), before, own, now); ok {
+		return result
 	}
 
-	return own, conflicts
-}
-
-// part is a property or a definition, with the offsets of its lines in the text. Its value is never empty, and ignores
-// the layout.
-type part struct {
-	value      string
-	start, end int
-}
-
-// splitters maps a file extension to the function that splits such a file into named parts.
-var splitters = map[string]func(text string) map[string]part{
-	".properties": splitProperties, ".graph": splitDefinitions, ".instances": splitDefinitions,
-}
-
-func splitProperties(text string) map[string]part {
-	parts := map[string]part{}
-	f := properties.Parse(text)
-	for _, e := range f.Entries {
-		parts[e.Key] = part{"=" + f.Exact(e), f.LineOf(e).Start, f.LineOf(e).End}
+	if now == "" {
+		return conflict(0, "you edited this file, but the project no longer needs it")
 	}
 
-	return parts
+	byLine := text.Merge(before, own, now)
+	if byLine.Conflicts == 0 {
+		return Result{Text: byLine.Text}
+	}
+
+	return conflict(firstConflictLine(byLine.Text), i18n.Textf("you edited lines that the project has changed too:\n%s",
+		strings.TrimSuffix(text.Unified(before, now), "\n")))
 }
 
-// definitionPattern matches a definition that begins and ends in the first column, with the empty line before it.
-var definitionPattern = regexp.MustCompile(`(?m)(?:^\n)?^(\w[^\n{#]*?)\s*\{(?:[^\n#]*\}[ \t]*$|(?s:.*?)^\}[^\n]*)\n`)
-
-func splitDefinitions(text string) map[string]part {
-	parts := map[string]part{}
-	// the first definition of a name wins
-	for _, m := range slices.Backward(definitionPattern.FindAllStringSubmatchIndex(text, -1)) {
-		parts[text[m[2]:m[3]]] = part{strings.Join(strings.Fields(text[m[0]:m[1]]), ""), m[0], m[1]}
-	}
-	return parts
+// firstConflictLine returns the number of the line with the first conflict marker.
+func firstConflictLine(merged string) int {
+	above, _, _ := strings.Cut("\n"+merged, "\n<<<<<<<")
+	return 1 + strings.Count(above, "\n")
 }

@@ -19,3 +19,6 @@ func openLocked(path string) (*os.File, error) {
 
 // unlock does nothing, because closing is enough.
 func unlock(*os.File) {}
+
+// TryLock returns errors.ErrUnsupported, because this system cannot lock a file that is already open.
+func TryLock(*os.File) error { return errors.ErrUnsupported }

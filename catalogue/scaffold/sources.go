@@ -1,0 +1,97 @@
+package scaffold
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/roboconf/workbench/catalogue/edit"
+	"github.com/roboconf/workbench/editor/compose"
+	"github.com/roboconf/workbench/editor/workspace"
+)
+
+// SourceFiles returns the sorted absolute paths of the files whose change calls for a Refresh of the model in modelDir.
+// Some of them may not exist yet. The list itself may change with each Refresh. It is empty for a model that was
+// written by hand, and does not include RefreshOptions.EnvFiles.
+func SourceFiles(modelDir string) (files []string) {
+	model, err := filepath.Abs(workspace.ModelOf(modelDir))
+	if err != nil {
+		return nil
+	}
+
+	apps, _ := edit.ImageApps(model) // Refresh reports a damaged record
+	for dir := range maps.Values(apps) {
+		files = append(files, edit.ProgramFiles(dir)...)
+	}
+
+	root := workspace.RootOf(model)
+	if b, err := readBaseline(model); err == nil && root != "" {
+		files = append(files, b.readFiles(root)...)
+	}
+
+	return union(files)
+}
+
+// readFiles returns the files that the conversion of a project reads or looks for, even if it fails.
+func (b baseline) readFiles(root string) (files []string) {
+	in := cmp.Or(b.Inputs, &inputs{})
+	if len(b.From) == 0 {
+		listing, _ := compose.ReadListing(root, nil) // an invalid .env selects nothing
+		b.listed = firstNonEmpty(b.ShellFiles, listing.Files, in.Listed)
+	}
+
+	for _, name := range slices.Concat(compose.UsualNames(), b.From, b.listed, in.Sources, []string{".env"}) {
+		files = append(files, filepath.Join(root, filepath.FromSlash(name)))
+	}
+
+	// Only the files matter here, and Refresh reports the error.
+	_, _ = b.convert(context.Background(), root, compose.Source{
+		LookupEnv:      lookupIn(in.Shell, nil),
+		FallbackDotenv: in.Dotenv,
+		OnRead:         func(file string) { files = append(files, file) },
+	})
+
+	return files
+}
+
+func firstNonEmpty(lists ...[]string) []string {
+	for _, list := range lists {
+		if len(list) > 0 {
+			return list
+		}
+	}
+	return nil
+}
+
+// addChanged adds to the result those files that were modified after the record of the last conversion.
+func (r *refresh) addChanged(files []string, record string) {
+	recorded, err := os.Stat(record)
+	if err != nil {
+		return
+	}
+
+	base, _ := filepath.Abs(cmp.Or(r.root, r.model)) // an error leaves the names absolute
+	for _, file := range files {
+		info, err := os.Stat(file)
+		if err != nil || !info.ModTime().After(recorded.ModTime()) {
+			continue
+		}
+
+		file, _ = filepath.Abs(file)
+		if name, err := filepath.Rel(base, file); err == nil {
+			file = filepath.ToSlash(name)
+		}
+
+		if !slices.Contains(r.result.Changed, file) {
+			r.result.Changed = append(r.result.Changed, file)
+		}
+	}
+}
+
+func isFile(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && !info.IsDir()
+}
