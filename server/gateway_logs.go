@@ -93,6 +93,7 @@ func streamManagerLogs(ctx context.Context, f deployment.Handle, q *api.LogQuery
 	return client.Stream(ctx, f.Manager(), api.GetLogs, *q, func(l api.LogLine) error {
 		q.After = l.Seq
 		q.New = false
+		q.Tail = 0
 		return send(l)
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"reflect"
 	"strings"
+	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
@@ -62,9 +63,7 @@ func decodeQuery(query url.Values, into any) error {
 				one = reflect.New(field.Type().Elem()).Elem()
 			}
 
-			if one.Kind() == reflect.String {
-				one.SetString(text)
-			} else if err := json.Unmarshal([]byte(text), one.Addr().Interface()); err != nil {
+			if err := decodeValue(text, one); err != nil {
 				return i18n.Errorf("read the parameter %s: %q is wrong", name, text)
 			}
 
@@ -77,6 +76,20 @@ func decodeQuery(query url.Values, into any) error {
 	}
 
 	return nil
+}
+
+// decodeValue sets a variable from the text of a parameter in a URL query. Strings and times have no quotes there.
+func decodeValue(text string, into reflect.Value) error {
+	if into.Kind() == reflect.String {
+		into.SetString(text)
+		return nil
+	}
+
+	if t, isTime := into.Addr().Interface().(*time.Time); isTime {
+		return t.UnmarshalText([]byte(text))
+	}
+
+	return json.Unmarshal([]byte(text), into.Addr().Interface())
 }
 
 // fieldByJSONName returns the field of a struct with the given JSON name, or the zero Value if there is none.

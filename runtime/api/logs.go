@@ -1,6 +1,8 @@
 package api
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -36,12 +38,61 @@ type LogQuery struct {
 	// Actions requests the log of user actions instead. Each line then has the user in op and the action in text, and
 	// Path is ignored.
 	Actions bool `json:"actions,omitempty"`
+
+	Except []string  `json:"except,omitempty"` // leaves out these instances and the instances below them
+	Since  time.Time `json:"since,omitzero"`   // only the lines from this time on
+	Until  time.Time `json:"until,omitzero"`   // only the lines up to this time
+	Tail   int       `json:"tail,omitempty"`   // of the stored lines, only this many of each instance; 0 for all
 }
 
 // About reports whether the line comes from the instance at path or from an instance below it. Every line matches "".
 func (l LogLine) About(path string) bool {
 	path = strings.TrimSuffix(path, "/")
 	return path == "" || l.Path == path || strings.HasPrefix(l.Path, path+"/")
+}
+
+// Matches reports whether a line passes the conditions Except, Since and Until.
+func (q LogQuery) Matches(l LogLine) bool {
+	isTooLate := !q.Until.IsZero() && l.Time.After(q.Until)
+	return !l.Time.Before(q.Since) && !isTooLate && !slices.ContainsFunc(q.Except, l.About)
+}
+
+// LogTail keeps the last lines of each of several sources.
+type LogTail struct {
+	Limit int // the number of lines to keep of each source
+
+	count    int
+	bySource map[string][]numberedLine
+}
+
+// numberedLine is a line with its position among all the lines that were added to a LogTail.
+type numberedLine struct {
+	LogLine
+	number int
+}
+
+// Add adds a line of a source, and drops the oldest line of that source if it has too many.
+func (t *LogTail) Add(source string, l LogLine) {
+	if t.bySource == nil {
+		t.bySource = map[string][]numberedLine{}
+	}
+
+	t.count++
+	lines := append(t.bySource[source], numberedLine{l, t.count})
+	t.bySource[source] = lines[max(0, len(lines)-t.Limit):]
+}
+
+// Lines returns the lines that were kept, in the order in which they were added.
+func (t *LogTail) Lines() []LogLine {
+	all := slices.Concat(slices.Collect(maps.Values(t.bySource))...)
+	slices.SortFunc(all, func(a, b numberedLine) int { return a.number - b.number })
+
+	lines := make([]LogLine, len(all))
+	for k, l := range all {
+		lines[k] = l.LogLine
+	}
+
+	return lines
 }
 
 // OutputQuery selects a recipe of an instance.

@@ -12,9 +12,9 @@ import (
 // logCursor returns the name of the log file that a query reads, and the position at which it starts.
 func (a Application) logCursor(q api.LogQuery) (file string, c outputlog.Cursor) {
 	if q.Actions {
-		return a.auditLogName(), outputlog.Cursor{After: q.After}
+		return a.auditLogName(), outputlog.Cursor{After: q.After, Matches: q.Matches}
 	}
-	return a.logName(), outputlog.Cursor{Path: q.Path, After: q.After}
+	return a.logName(), outputlog.Cursor{Path: q.Path, After: q.After, Matches: q.Matches}
 }
 
 // ReadLog calls take for each log line that matches a query.
@@ -30,11 +30,17 @@ func (s *Running) ReadLog(ctx context.Context, q api.LogQuery, take func(api.Log
 		c.After = log.Newest()
 	}
 
-	if q.Follow {
-		return log.Stream(ctx, c, take)
+	if !q.Follow {
+		return c.ReadLast(s.path(file), q.Tail, take)
 	}
 
-	return c.Read(s.path(file), take)
+	if q.Tail > 0 {
+		if err := c.ReadLast(s.path(file), q.Tail, take); err != nil {
+			return err
+		}
+	}
+
+	return log.Stream(ctx, c, take)
 }
 
 // IsBusy reports whether a process holds the lock of the deployment, such as a manager that is starting or stopping.
@@ -53,8 +59,9 @@ func (f Record) StoredLogs(q *api.LogQuery, take func(api.LogLine) error) error 
 	}
 
 	file, c := f.logCursor(*q)
-	err := c.Read(f.path(file), take)
+	err := c.ReadLast(f.path(file), q.Tail, take)
 	q.After = c.After
+	q.Tail = 0
 
 	return err
 }

@@ -30,12 +30,14 @@ func Read(file, path string) ([]api.LogLine, error) {
 type Cursor struct {
 	Path  string // see api.LogLine.About
 	After uint64 // the Seq of the last line that the reader has seen, or 0 at the start
+	// Matches selects lines by further conditions. It may be nil.
+	Matches func(api.LogLine) bool
 
 	skipped uint64 // missed lines that have not been reported to the reader yet
 }
 
-// advance moves the cursor to a line and passes the line to take, unless the reader has seen it or it is about another
-// path.
+// advance moves the cursor to a line and passes the line to take, unless the reader has seen it or has not
+// selected it.
 func (c *Cursor) advance(l api.LogLine, take func(api.LogLine) error) error {
 	if l.Seq <= c.After {
 		return nil
@@ -47,7 +49,7 @@ func (c *Cursor) advance(l api.LogLine, take func(api.LogLine) error) error {
 
 	c.After = l.Seq
 
-	if !l.About(c.Path) {
+	if !l.About(c.Path) || (c.Matches != nil && !c.Matches(l)) {
 		return nil
 	}
 
@@ -91,6 +93,30 @@ func (c *Cursor) Read(file string, take func(api.LogLine) error) error {
 
 		if err := in.Err(); err != nil {
 			return i18n.Errorf("read the log of recipes: %w", err)
+		}
+	}
+
+	return nil
+}
+
+// ReadLast is like Read, but passes only the last n lines of each instance. If n is not positive, it passes all lines.
+func (c *Cursor) ReadLast(file string, n int, take func(api.LogLine) error) error {
+	if n <= 0 {
+		return c.Read(file, take)
+	}
+
+	last := api.LogTail{Limit: n}
+	err := c.Read(file, func(l api.LogLine) error {
+		last.Add(l.Path, l)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	for _, l := range last.Lines() {
+		if err := take(l); err != nil {
+			return err
 		}
 	}
 
