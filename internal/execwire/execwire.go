@@ -44,12 +44,19 @@ type Request struct {
 	Mode Mode
 	Path string
 	Args []string
+	// Options only apply to the modes Pipes and Terminal. An older helper refuses a request that has any.
+	Options Options
 }
 
 // Command returns the command that starts the helper. Its second word is needed where the agent is the roboconf binary
 // itself.
 func (r Request) Command() []string {
-	return slices.Concat([]string{Program, "__agent", Flag, string(r.Mode), r.Path}, r.Args)
+	start := []string{Program, "__agent", Flag}
+	if r.Options.IsZero() {
+		return slices.Concat(start, []string{string(r.Mode), r.Path}, r.Args)
+	}
+
+	return slices.Concat(start, []string{withOptions, r.Path}, r.Options.words(), []string{string(r.Mode)}, r.Args)
 }
 
 // IsHelper reports whether a command is the result of Request.Command.
@@ -71,7 +78,13 @@ func ParseRequest(args []string) (r Request, found bool) {
 	if len(args) < 4 || args[1] != Flag {
 		return r, false
 	}
-	return Request{Mode(args[2]), args[3], args[4:]}, true
+
+	r = Request{Mode: Mode(args[2]), Path: args[3], Args: args[4:]}
+	if options, rest := parseOptions(r.Args); r.Mode == withOptions && len(rest) > 0 {
+		r = Request{Mode: Mode(rest[0]), Path: r.Path, Args: rest[1:], Options: options}
+	}
+
+	return r, true
 }
 
 // Info describes how an instance is reached.

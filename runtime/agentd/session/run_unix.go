@@ -20,13 +20,6 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/service"
 )
 
-// These are the exit codes of a shell (POSIX, Shell Command Language, 2.8.2).
-const (
-	exitCannotRun  = 126
-	exitNotFound   = 127
-	exitSignalBase = 128
-)
-
 // detach lets this process survive the closing of its output and the Ctrl-C of its parent, because it must still stop
 // its program.
 func detach() {

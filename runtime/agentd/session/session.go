@@ -17,6 +17,13 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
+// These are the exit codes of a shell (POSIX, Shell Command Language, 2.8.2).
+const (
+	exitCannotRun  = 126
+	exitNotFound   = 127
+	exitSignalBase = 128
+)
+
 // hangUpTime is how long a program may continue after its client has disconnected.
 const hangUpTime = 5 * time.Second
 
@@ -82,9 +89,14 @@ func (h *helper) serveRequest(ctx context.Context, dir string, q execwire.Reques
 	}
 
 	instance, err := queryAgent(dir, q.Path)
+	if err != nil {
+		return 0, err
+	}
+
+	instance, err = applyOptions(instance, q.Options)
 	switch {
 	case err != nil:
-		return 0, err
+		return exitCannotRun, err
 	case q.Mode == execwire.Describe:
 		info, err := json.Marshal(execwire.Info{Port: instance.Port, URL: instance.URL, Network: execwire.Network()})
 		return 0, errors.Join(err, h.Send(execwire.Ready, info))

@@ -3,6 +3,7 @@ package session
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"os"
@@ -16,6 +17,11 @@ import (
 
 // open begins a session with an instance whose agent has a deep folder. The test waits for the end of its helper.
 func open(t *testing.T, instance service.ExecContext, mode execwire.Mode, args ...string) (*execwire.Session, error) {
+	t.Helper()
+	return openRequest(t, instance, execwire.Request{Mode: mode, Path: "/vm/web", Args: args})
+}
+
+func openRequest(t *testing.T, instance service.ExecContext, request execwire.Request) (*execwire.Session, error) {
 	t.Helper()
 
 	dir := filepath.Join(t.TempDir(), strings.Repeat("deep", 30))
@@ -42,7 +48,7 @@ func open(t *testing.T, instance service.ExecContext, mode execwire.Mode, args .
 		q, _ := execwire.ParseRequest(command[1:])
 		Serve(context.Background(), filepath.Dir(filepath.Join(dir, execwire.Link)), q, in, out)
 		return nil
-	}, execwire.Request{Mode: mode, Path: "/vm/web", Args: args})
+	}, request)
 }
 
 func expect(t *testing.T, s *execwire.Session, input, output string, code int) {
@@ -79,6 +85,30 @@ func TestCommands(t *testing.T) {
 	_, err := open(t, plain, execwire.Pipes, "ls -l")
 	if failure, ok := errors.AsType[*execwire.Failure](err); !ok || failure.Code != 127 {
 		t.Errorf("a missing program: %v", err)
+	}
+}
+
+func TestOptions(t *testing.T) {
+	openWith := func(o execwire.Options) (*execwire.Session, error) {
+		args := []string{"sh", "-c", "echo $PWD $KEY $NEW $(id -u)", "user=argument"}
+		return openRequest(t, plain, execwire.Request{Mode: execwire.Pipes, Path: "/vm/web", Args: args, Options: o})
+	}
+
+	o := execwire.Options{Dir: "bin", Variables: []string{"KEY=other", "NEW=a=b"}}
+	expect(t, must(openWith(o)), "", fmt.Sprintf("/usr/bin other a=b %d\n", os.Getuid()), 0)
+
+	refused := []execwire.Options{{Dir: "/missing"}, {User: "missing"}}
+	if o := (execwire.Options{User: "4242"}); os.Getuid() == 0 {
+		expect(t, must(openWith(o)), "", "/usr \xff 4242\n", 0)
+	} else {
+		refused = append(refused, o)
+	}
+
+	for _, o := range refused {
+		_, err := openWith(o)
+		if failure, ok := errors.AsType[*execwire.Failure](err); !ok || failure.Code != exitCannotRun {
+			t.Errorf("%+v: %v", o, err)
+		}
 	}
 }
 
