@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/operate"
 )
 
 // This file prepares the arguments of the program for cobra.
@@ -23,7 +24,7 @@ var (
 // word that is being typed stays as it is.
 func prepareArguments(root *cobra.Command, args []string) []string {
 	if len(args) < 2 || (args[0] != cobra.ShellCompRequestCmd && args[0] != cobra.ShellCompNoDescRequestCmd) {
-		return commandFirst(root, preferFolderOverCommand(args))
+		return operate.SeparateProgram(root, commandFirst(root, preferFolderOverCommand(args)))
 	}
 
 	last := len(args) - 1

@@ -137,7 +137,7 @@ func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	}
 
 	h.AcceptSite(slices.Concat(deployed, ofFiles)...)
-	h.PrependApplication(why, func(args []string) bool { return len(args) > 1 })
+	h.PrependApplication(why, simulate.WhyNamesApplication)
 	h.PrependApplication(whatIf, simulate.BeginsWithApplication)
 	h.AcceptApplication(logs)
 	h.AcceptApplication(shell)

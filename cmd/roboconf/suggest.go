@@ -122,8 +122,6 @@ func flagError(cmd *cobra.Command, err error) error {
 	typed := missing.GetSpecifiedName()
 	if cmd.Name() == "up" && slices.Contains([]string{"e", "env", "at", "to"}, typed) {
 		advice = "up runs on this host; for an environment, use roboconf push --to ENVIRONMENT"
-	} else if cmd.Name() == "exec" && len(cmd.Flags().Args()) > 1 {
-		advice = "if it is for the program, write -- before the program, as in: roboconf exec web -- ls -l"
 	} else if name := similarFlag(cmd, typed); name != "" {
 		advice = i18n.Textf("did you mean --%s?", name)
 	}

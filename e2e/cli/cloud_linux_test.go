@@ -189,7 +189,7 @@ func TestCommandsInACloud(t *testing.T) {
 		t.Fatalf("two machines are needed; %q were created, %q exist", made, ids)
 	}
 	a.roboconf(t, `"billed":true`, "status", "--format", "json", "--at", "cloud", a.dir)
-	a.roboconf(t, "no drift", "drift", "--at", "cloud", a.dir)
+	a.roboconf(t, "No drift", "drift", "--at", "cloud", a.dir)
 	a.roboconf(t, "there are none", "orphans", "--at", "cloud", a.dir)
 
 	clitest.Write(t, filepath.Join(a.dir, "instances", "model.instances"),

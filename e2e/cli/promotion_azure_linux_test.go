@@ -34,7 +34,7 @@ func TestPromotionToAzure(t *testing.T) {
 	if err := l.page(); err != nil {
 		t.Fatalf("%s: %v", l.url, err)
 	}
-	l.roboconf(t, "no drift", "drift", "--at", "staging", l.dir)
+	l.roboconf(t, "No drift", "drift", "--at", "staging", l.dir)
 	machines := azure.IDs(azuretest.Machine)
 	back := machines[slices.IndexFunc(machines, func(id string) bool { return strings.Contains(id, "/lamp-back-") })]
 	for port, want := range map[string]bool{"22": true, "3306": false} {

@@ -49,7 +49,7 @@ func TestPromotionToOpenStack(t *testing.T) {
 			t.Errorf("port %s of the database: %v", port, err)
 		}
 	}
-	l.roboconf(t, "no drift", "drift", "--at", "staging", l.dir)
+	l.roboconf(t, "No drift", "drift", "--at", "staging", l.dir)
 
 	l.killManagerOf(t, deployment.In(l.dir, "staging")) // the laptop is off at the end, and its user wants more time
 	l.pass(t, 9*time.Hour)

@@ -56,7 +56,7 @@ func TestPromotionWithAVolume(t *testing.T) {
 		l.roboconf(t, rows, "shell", "--site", on, "/db", "--", "sudo", "paste", "-s", "/srv/db/rows")
 	}
 	push("row")
-	l.roboconf(t, "no drift", "drift", on)
+	l.roboconf(t, "No drift", "drift", on)
 	clitest.Write(t, model, vm)
 	l.roboconf(t, "/db keeps the packages and volumes", "plan", "--to", "staging", l.dir)
 	clitest.Write(t, model, vm+description)

@@ -97,7 +97,7 @@ func Images(t *testing.T, c Cluster, f ImageFacts) {
 	s.Run(t, "outside of volumes is lost with /store", "push", "--plan")
 	s.planAndApply(t)
 	log := s.checkStarts(t, f.Hostname, "first", "second")
-	s.Run(t, "no drift", "drift")
+	s.Run(t, "No drift", "drift")
 	s.Run(t, log, "shell", "/store", "--", "cat", "/data/log")
 	s.Run(t, "FROM scratch", "shell", "/store", "--", "cat", "/front/Dockerfile")
 	s.Run(t, log, "exec", "/store", "--", "cat", "/data/log")

@@ -12,7 +12,6 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
-	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
@@ -38,6 +37,17 @@ func CompleteFirst(h *reach.Host) cobra.CompletionFunc {
 	}
 }
 
+// CompletePhrase returns a function that completes one of the verbs, and then a service.
+func CompletePhrase(h *reach.Host, verbs []string) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+		if len(args) == 0 {
+			return verbs, cobra.ShellCompDirectiveNoFileComp
+		}
+
+		return Complete(h)(cmd, args, typed)
+	}
+}
+
 // completions returns the names that begin with what the user has typed, and that are not among the arguments yet.
 func completions(st api.Status, args []string, typed string) []string {
 	list := serviceNames(st)
@@ -57,7 +67,11 @@ func completions(st api.Status, args []string, typed string) []string {
 // files. It starts no manager, and asks the user nothing.
 func statusToComplete(cmd *cobra.Command, h *reach.Host) api.Status {
 	reference := appdir.ModelOf(flagValue(cmd, "site"))
-	if environment := flagValue(cmd, "at"); environment != "" {
+	switch environment := cmp.Or(flagValue(cmd, "at"), os.Getenv(appdir.EnvironmentVariable)); environment {
+	case "":
+	case appdir.Local:
+		reference = cmp.Or(reference, appdir.Current())
+	default:
 		reference = deployment.In(cmp.Or(reference, appdir.Current()), environment)
 	}
 
@@ -74,11 +88,7 @@ func statusToComplete(cmd *cobra.Command, h *reach.Host) api.Status {
 		return st
 	}
 
-	if !appdir.IsApplication(dir) {
-		return api.Status{}
-	}
-
-	return FromModel(load.Dir(os.DirFS(dir), load.Options{}, nil).App)
+	return FromFiles(dir)
 }
 
 // flagValue returns the value of a flag, or "" if the command does not have the flag.

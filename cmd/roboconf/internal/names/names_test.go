@@ -7,7 +7,9 @@ import (
 
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/operation"
 )
 
 // statusWith returns instances from words such as /vm/web:Web:stopped.
@@ -143,5 +145,77 @@ func TestFilesHaveTheSameNames(t *testing.T) {
 	list, err := Services(FromModel(app), []string{"tomcat", "haproxy"})
 	if got := outline(list); err != nil || got != "tomcat /app1/tomcat /app2/tomcat haproxy /front/haproxy" {
 		t.Errorf("got %s, %v", got, err)
+	}
+}
+
+func TestPhrasesWithNames(t *testing.T) {
+	isValid := func(line string) bool {
+		_, notOperation := operation.Read(line)
+		_, notFault := fault.Read(line)
+		return notOperation == nil || notFault == nil
+	}
+
+	for typed, want := range map[string]string{
+		"restart web":          "restart /vm/web; restart /vm/web2",
+		"restart web-2":        "restart /vm/web2",
+		"restart notes":        "restart /db/server/notes",
+		"stop all haproxy":     "stop all /lb/front",
+		"undeploy vm":          "undeploy /vm",
+		"stop postgresql":      "stop /db/server",
+		"start postgresql":     "start /db/server; start /db/server/notes",
+		"ping web":             "ping /vm",
+		"replicate web as two": "replicate /vm as two",
+		"crash web":            "crash /vm/web; crash /vm/web2",
+		"delay haproxy 1s":     "delay /lb 1s",
+		"stop wbe":             `shop has no service "wbe". Did you mean web?`,
+		"stop all":             "", "stop /vm/web": "", "accept rules web": "", "pause rollout": "", "explode web": "",
+	} {
+		phrase, hasName := FindPhrase(strings.Fields(typed), isValid)
+		if !hasName {
+			if want != "" {
+				t.Errorf("%s: no name was found", typed)
+			}
+			continue
+		}
+
+		lines, err := phrase.Lines(shop())
+
+		got := strings.Join(lines, "; ")
+		if err != nil {
+			got, _, _ = strings.Cut(err.Error(), " Services:")
+		}
+
+		if got != want {
+			t.Errorf("%s: got %q, want %q", typed, got, want)
+		}
+	}
+}
+
+func TestOwnersOfRemovedReplicas(t *testing.T) {
+	owners := NewOwners(shop())
+
+	for path, want := range map[string]Owner{
+		"/vm/web2":          {"web", "web-2"},
+		"/lb":               {"haproxy", "haproxy"},
+		"/lb-surge/front":   {"haproxy", "haproxy"},
+		"/lb3-surge2/front": {"haproxy", "haproxy"},
+		"/vm/web7":          {"web", "web"},
+		"/db2/server/notes": {"postgresql", "postgresql"},
+		"/cache/server":     {"server", "server"}, // not postgresql, whose instance has the same name
+		"/jobs/migrate":     {"migrate", "migrate"},
+	} {
+		if got := owners.Of(path); got != want {
+			t.Errorf("%s: got %v, want %v", path, got, want)
+		}
+	}
+}
+
+func TestCompletions(t *testing.T) {
+	for typed, want := range map[string]string{
+		"": "web postgresql my-api s3d a-b a-b_", "p": "postgresql", "/l": "/lb /lb/front",
+	} {
+		if got := strings.Join(completions(shop(), []string{"haproxy"}, typed), " "); got != want {
+			t.Errorf("%q: got %s, want %s", typed, got, want)
+		}
 	}
 }

@@ -1,14 +1,17 @@
-// Package names resolves the names that users type for services, replicas and instances.
+// Package names resolves the names that users type for services.
 package names
 
 import (
 	"fmt"
+	"os"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/services"
 	"github.com/roboconf/workbench/runtime/api"
@@ -125,19 +128,35 @@ func find(all []api.Service, path string) (service api.Service, replica int, fou
 // there are several, as in web-2. It returns the path for an instance that belongs to no service.
 func Label(st api.Status, path string) string {
 	service, k, found := find(st.Services(), path)
-	switch {
-	case !found:
+	if !found {
 		return path
-	case len(service.Replicas) == 1:
+	}
+
+	return replicaLabel(service, k)
+}
+
+// replicaLabel returns the label of the replica with an index. The only replica of a service has no number.
+func replicaLabel(service api.Service, index int) string {
+	if len(service.Replicas) == 1 {
 		return service.Name
 	}
 
-	return numberedLabel(service, k)
+	return numberedLabel(service, index)
 }
 
 // numberedLabel returns the label of the replica with an index, such as web-1 for the first.
 func numberedLabel(service api.Service, index int) string {
 	return fmt.Sprintf("%s-%d", service.Name, index+1)
+}
+
+// FromFiles is like FromModel, for the application in a folder. The status is empty if the folder has none.
+func FromFiles(dir string) api.Status {
+	dir = appdir.ModelOf(dir)
+	if !appdir.IsApplication(dir) {
+		return api.Status{}
+	}
+
+	return FromModel(load.Dir(os.DirFS(dir), load.Options{}, nil).App)
 }
 
 // FromModel returns a status in which nothing is deployed, so that names can be resolved against the files alone.

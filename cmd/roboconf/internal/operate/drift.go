@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/names"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/present"
@@ -31,16 +32,16 @@ func DriftCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 	cmd := &cobra.Command{
 		Use:   "drift [DIR|NAME]",
-		Short: "List what others changed at the machines of a deployment",
-		Long: "Compares the machines of a deployment with what its manager created: machines that are gone or " +
-			"stopped, another size, lost labels.\n" +
-			"With a path it does something: --repair starts a machine again, and returns its address and its " +
-			"volumes; --replace undeploys it with\n" +
-			"everything on it, then creates a new one; --accept does not report the differences any more.\n" +
-			"Replacing a machine interrupts the application; the command waits until that serves again.\n" +
+		Short: "Find containers or hosts that were changed outside of Roboconf",
+		Long: "Compares the containers or hosts of a deployment with what Roboconf created, and lists those that\n" +
+			"were removed, stopped, resized or relabeled.\n" +
+			"\n" +
+			"Each flag below takes a service or a path. --repair starts a host again, and restores its address\n" +
+			"and its volumes. --replace removes it and creates a new one, which causes downtime; the command\n" +
+			"waits until the service is back. --accept stops reporting the differences.\n" +
 			reach.ConfirmHelp +
-			"Exit code: 0 nothing was changed, 1 there are differences, or something did not start after --replace.",
-		Example: "  roboconf drift --at staging\n  roboconf drift --at staging --replace /vm",
+			"Exit code: 0 if there is no drift, 1 if there is, or if something did not start after --replace.",
+		Example: "  roboconf drift -e staging\n  roboconf drift -e staging --replace web",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			named := appdir.Named(args)
@@ -61,15 +62,9 @@ func DriftCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			}
 
 			for choice, at := range choices {
-				if *at == "" {
-					continue
+				if *at != "" {
+					return resolveDriftsOf(cmd.Context(), s, d, list, choice, *at)
 				}
-
-				if err := resolveDrifts(cmd.Context(), d, list, choice, *at); err != nil || choice != api.DriftReplace {
-					return err
-				}
-
-				return awaitMachine(cmd.Context(), s, d, *at)
 			}
 
 			if format == "json" {
@@ -86,11 +81,15 @@ func DriftCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		},
 	}
 
-	cmd.Flags().StringVar(choices[api.DriftRepair], api.DriftRepair, "", "repair the machine with this path")
-	cmd.Flags().StringVar(choices[api.DriftReplace], api.DriftReplace,
-		"", "replace the machine with this path by a new one")
-	cmd.Flags().StringVar(choices[api.DriftAccept], api.DriftAccept,
-		"", "accept what was changed at the machine with this path")
+	for choice, usage := range map[string]string{
+		api.DriftRepair:  "repair the containers or hosts of this service",
+		api.DriftReplace: "replace the containers or hosts of this service with new ones",
+		api.DriftAccept:  "accept the changes to the containers or hosts of this service",
+	} {
+		cmd.Flags().StringVar(choices[choice], choice, "", usage)
+		_ = cmd.RegisterFlagCompletionFunc(choice, names.Complete(h)) // the flag was just defined
+	}
+
 	reach.AddConfirm(cmd)
 	cmd.MarkFlagsMutuallyExclusive(api.DriftRepair, api.DriftReplace, api.DriftAccept)
 	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
@@ -98,24 +97,68 @@ func DriftCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-// resolveDrifts applies a choice to the drifts of the machine at path. Accepting is done for each drift, while
-// repairing and replacing are done only once.
-func resolveDrifts(ctx context.Context, f reach.Deployed, list []api.Drift, choice, path string) error {
-	done := false
-	for _, d := range list {
-		if d.Path != path || !slices.Contains(d.Choices(), choice) || (done && choice != api.DriftAccept) {
-			continue
-		}
-
-		if err := client.Post(ctx, f.Client, api.PostDrift, api.DriftRequest{Drift: d, Choice: choice}); err != nil {
+// resolveDriftsOf applies a choice to the machines that a word stands for, one after the other, and reports each.
+func resolveDriftsOf(ctx context.Context, s cli.Streams, d reach.Deployed, list []api.Drift, choice, word string) error {
+	paths := []string{word}
+	if !isPath(word) {
+		st, err := d.Status(ctx)
+		if err != nil {
 			return err
 		}
 
-		done = true
+		if paths, err = names.Machines(st, word); err != nil {
+			return err
+		}
 	}
 
-	if !done {
-		return i18n.Errorf("%s %s: nothing was changed there for which that helps", choice, path)
+	paths = slices.DeleteFunc(paths, func(path string) bool {
+		return !slices.ContainsFunc(list, func(d api.Drift) bool { return canResolve(d, choice, path) })
+	})
+	if len(paths) == 0 {
+		return i18n.Errorf("%s has no drift that --%s can resolve", word, choice)
+	}
+
+	confirmOnce(d.Client)
+
+	for _, path := range paths {
+		if err := resolveDrifts(ctx, d, list, choice, path); err != nil {
+			return err
+		}
+
+		switch choice {
+		case api.DriftAccept:
+			s.Notify("Accepted the changes to %s.", path)
+		case api.DriftRepair:
+			s.Notify("Repairing %s. To follow the progress: %s", path, d.Selector().Command("status"))
+		default:
+			s.Notify("Replacing %s...", path)
+			if err := awaitMachine(ctx, s, d, path); err != nil {
+				return err
+			}
+			s.Notify("Replaced %s.", path)
+		}
+	}
+
+	return nil
+}
+
+// canResolve reports whether a drift is about the machine at a path, and offers a choice.
+func canResolve(d api.Drift, choice, path string) bool {
+	return d.Path == path && slices.Contains(d.Choices(), choice)
+}
+
+// resolveDrifts applies a choice to the drifts of the machine at path. Accepting is done for each drift, while
+// repairing and replacing are done only once.
+func resolveDrifts(ctx context.Context, f reach.Deployed, list []api.Drift, choice, path string) error {
+	for _, d := range list {
+		if !canResolve(d, choice, path) {
+			continue
+		}
+
+		err := client.Post(ctx, f.Client, api.PostDrift, api.DriftRequest{Drift: d, Choice: choice})
+		if err != nil || choice != api.DriftAccept {
+			return err
+		}
 	}
 
 	return nil
@@ -142,7 +185,7 @@ func awaitMachine(ctx context.Context, s cli.Streams, d reach.Deployed, path str
 
 func writeDrifts(s cli.Streams, list []api.Drift) error {
 	if len(list) == 0 {
-		s.Notify("no drift: the machines are as they were made")
+		s.Notify("No drift: nothing was changed outside of Roboconf.")
 	}
 
 	for _, d := range list {

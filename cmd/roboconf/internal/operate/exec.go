@@ -5,11 +5,11 @@ import (
 	"errors"
 	"io"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/imaging"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/names"
@@ -18,108 +18,118 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-const execHelp = `Runs a program with the folder, the account and the variables of an instance, also one that has
-crashed or a job that has ended. Without a program it opens a shell, and on a database its client.
+const execHelp = `Runs a command in the container of a service, with the working directory, the user and the
+variables of that service. Without a command, it opens a shell, or the client of a database.
 
-INSTANCE is a name, a path, a component, or a machine with one instance. Of several copies, it
-takes one that runs. The program gets a terminal if input and output are one. The exit code is
-that of the program. For a shell as root on a machine, use roboconf shell.`
+Put the flags of roboconf before the command; everything after it goes to the command. If the
+service has several replicas, a running one is used. SERVICE can also be a path, such as /vm/web.
+The exit code is that of the command.
+
+To use a new container instead, see roboconf run. For a shell as root, see roboconf shell.`
+
+type execOptions struct {
+	sessionOptions
+	context execwire.Options
+}
 
 // ExecCommand returns roboconf exec.
 func ExecCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	named := ""
+	o := execOptions{}
 	cmd := &cobra.Command{
-		Use:   "exec [DIR|NAME] INSTANCE [-- PROGRAM ARGUMENTS...]",
-		Short: "Run a command or a database client in an instance",
+		Use:   "exec [DIR|NAME] SERVICE [COMMAND...]",
+		Short: "Run a command in a running service",
 		Long:  execHelp,
-		Example: "  roboconf exec web -- python manage.py shell\n  roboconf exec postgresql\n" +
-			"  roboconf exec --at prod postgresql -- pg_dump >dump.sql",
+		Example: "  roboconf exec web python manage.py shell\n  roboconf exec -u root -e DEBUG=1 web sh\n" +
+			"  roboconf exec postgresql\n  roboconf exec -e prod postgresql pg_dump >dump.sql",
+		Args:              checkSessionArguments,
 		ValidArgsFunction: names.CompleteFirst(h),
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 0 || cmd.ArgsLenAtDash() == 0 {
-				return errNoInstance
-			}
-			return nil
-		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			// Once the program runs, Ctrl-C is for it, so the connection must outlive the context of the command.
-			ctx, cancel := signal.NotifyContext(context.WithoutCancel(cmd.Context()), syscall.SIGTERM)
-			defer cancel()
-
-			keep := context.AfterFunc(cmd.Context(), cancel)
-
-			d, err := h.Choose(ctx, named)
-			if err != nil {
-				return err
-			}
-
-			path, err := chooseExecInstance(ctx, s, d, args[0])
-			if err != nil {
-				return err
-			}
-
-			q := execwire.Request{Mode: execwire.Pipes, Path: path, Args: args[1:]}
-			finish := imaging.CollectGenerated(ctx, s, h, d, path)
-			ran := false
-			defer func() { finish(ran) }()
-
-			err = runInInstance(ctx, s, d.Client, q, func(session *execwire.Session) {
-				keep()
-				ran = true
-				// The program may already have exited.
-				context.AfterFunc(cmd.Context(), func() { _ = session.Send(execwire.Interrupt, nil) })
-			})
-
-			if failure, ok := errors.AsType[*execwire.Failure](err); ok && failure.Code != 0 {
-				s.Notify("%s: %s", cmd.CommandPath(), err)
-				return cli.ExitCode(failure.Code)
-			}
-
-			return err
+			return o.run(cmd, s, h, args[0], args[1:])
 		},
 	}
 
-	cmd.Flags().StringVar(&named, "site", "", appdir.SiteUsage)
+	o.addFlags(cmd)
+
+	flags := cmd.Flags()
+	flags.StringVarP(&o.context.User, "user", "u", "", "run the command as this user: USER or USER:GROUP")
+	flags.StringVarP(&o.context.Dir, "workdir", "w", "", "run the command in this directory")
+	flags.StringArrayVarP(&o.context.Variables, "env", "e", nil,
+		"the environment, such as prod, or a variable for the command, as NAME=VALUE")
+
 	return cmd
 }
 
-var errNoInstance = i18n.Errorf("name an instance first, such as web")
+// run runs a command in the instance that a word stands for.
+func (o execOptions) run(cmd *cobra.Command, s cli.Streams, h *reach.Host, word string, command []string) error {
+	if err := o.check(command); err != nil {
+		return err
+	}
 
-// chooseExecInstance returns the path of the instance in which a command runs. It tells the user if the instance lacks
-// imports, or is one of several replicas.
-func chooseExecInstance(ctx context.Context, s cli.Streams, d reach.Deployed, name string) (string, error) {
-	st, err := d.Status(ctx)
+	// Once the program runs, Ctrl-C is for it, so the connection must outlive the context of the command.
+	ctx, cancel := signal.NotifyContext(context.WithoutCancel(cmd.Context()), syscall.SIGTERM)
+	defer cancel()
+
+	keep := context.AfterFunc(cmd.Context(), cancel)
+
+	d, err := h.Choose(ctx, o.site)
 	if err != nil {
-		return "", err
+		return err
 	}
 
-	found, err := names.Instances(st, name)
-	if err == nil {
-		err = names.CheckReplicas(st, name, found)
+	path, err := o.chooseInstance(ctx, s, d, word, command)
+	if err != nil {
+		return err
 	}
 
+	finish := imaging.CollectGenerated(ctx, s, h, d, path)
+	ran := false
+	defer func() { finish(ran) }()
+
+	q := execwire.Request{Mode: execwire.Pipes, Path: path, Args: command, Options: o.context}
+	err = runInInstance(ctx, o.streams(s), d.Client, q, o.terminalSize(s), func(session *execwire.Session) {
+		keep()
+		ran = true
+		// The program may already have exited.
+		context.AfterFunc(cmd.Context(), func() { _ = session.Send(execwire.Interrupt, nil) })
+	})
+
+	failure, isFailure := errors.AsType[*execwire.Failure](err)
 	switch {
-	case err != nil:
-		return "", err
-	case found[0].Machine:
-		return "", i18n.Errorf("the machine %s has no instance; use roboconf shell %[1]s", found[0].Path)
-	case found[0].State == lifecycle.Unresolved:
-		s.Notify("%s waits for imports, whose variables are missing; see roboconf why %[1]s", found[0].Path)
-	case len(found) > 1:
-		s.Notify("in %s, one of %d copies", found[0].Path, len(found))
+	case isFailure && failure.Code != 0:
+		s.Notify("%s: %s", cmd.CommandPath(), err)
+		return cli.ExitCode(failure.Code)
+	case isFailure && !ran && !o.context.IsZero():
+		return i18n.Errorf("%w. A container that an older version of Roboconf has created does not support --user, "+
+			"--workdir or variables; use roboconf run or roboconf shell instead", err)
 	}
 
-	return found[0].Path, nil
+	return err
 }
 
-// runInInstance runs the command of a request with the user's streams. It calls onStarted once the session is open.
+// check returns an error for a variable without a name or a value, and for a flag in place of the command.
+func (o execOptions) check(command []string) error {
+	for _, variable := range o.context.Variables {
+		if name, _, hasValue := strings.Cut(variable, "="); name == "" || !hasValue {
+			return i18n.Errorf("%q is not a variable; write NAME=VALUE", variable)
+		}
+	}
+
+	if len(command) > 0 && strings.HasPrefix(command[0], "-") {
+		return i18n.Errorf("%s is not a command; put the flags of roboconf before the service", command[0])
+	}
+
+	return nil
+}
+
+// runInInstance runs the command of a request with the user's streams, in a terminal unless its size is zero. It calls
+// onStarted once the session is open.
 func runInInstance(
-	ctx context.Context, s cli.Streams, c *client.Client, q execwire.Request, onStarted func(*execwire.Session),
+	ctx context.Context, s cli.Streams, c *client.Client, q execwire.Request, size api.TerminalSize,
+	onStarted func(*execwire.Session),
 ) error {
-	if size := terminalSize(s); size.Width > 0 {
+	if size.Width > 0 {
 		q.Mode = execwire.Terminal
 		q.Args = append([]string{execwire.Size(size.Width, size.Height)}, q.Args...)
 	}
@@ -131,7 +141,7 @@ func runInInstance(
 	defer session.Close()
 
 	onStarted(session)
-	return attachStreams(ctx, s, func(ctx context.Context, t client.Streams) (int, error) {
+	return attachStreams(ctx, s, size.Width > 0, func(ctx context.Context, t client.Streams) (int, error) {
 		go func() {
 			for {
 				select {

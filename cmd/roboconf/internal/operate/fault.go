@@ -1,6 +1,7 @@
 package operate
 
 import (
+	"context"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -8,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/names"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
@@ -21,30 +23,28 @@ type faultOptions struct{ format string }
 func FaultCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	o := faultOptions{}
 	cmd := &cobra.Command{
-		Use:   "fault [FAULT [PATH] [AMOUNT]]",
-		Short: "Inject faults into a deployment, or end them",
-		Long: "Injects a fault into a deployment, then lists the active faults. Without a fault, only lists them.\n" +
-			"PATH is the path of a machine. If its manager is not running, roboconf up starts it.\n" +
+		Use:   "fault [FAULT [SERVICE|PATH] [AMOUNT]]",
+		Short: "Inject faults into a deployment, or remove them",
+		Long: "Injects a fault into a running deployment, then lists the active faults. Without arguments, it\n" +
+			"only lists them. In place of MACHINE or PATH you can name a service. The fault then hits all its\n" +
+			"replicas: their processes for crash, and their containers or hosts for the other faults.\n" +
 			"\n" +
 			fault.Table().Help() +
 			"\n" +
 			reach.ConfirmHelp +
-			"All faults end with the manager.",
-		Example: "  roboconf fault kill /app1\n  roboconf fault --site Lamp delay /back 200ms\n" +
+			"All faults are removed when the manager of the deployment exits.",
+		Example: "  roboconf fault crash web\n  roboconf fault delay /back 200ms\n" +
 			"  roboconf fault broker restart\n  roboconf fault heal",
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return o.run(cmd, s, h, args)
 		},
-		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+		ValidArgsFunction: func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
 			if len(args) == 1 && args[0] == "broker" {
 				return []string{"restart", "start", "stop"}, cobra.ShellCompDirectiveNoFileComp
 			}
-			if len(args) > 0 {
-				return nil, cobra.ShellCompDirectiveNoFileComp
-			}
 
-			return append(fault.Table().Verbs(), "list"), cobra.ShellCompDirectiveNoFileComp
+			return names.CompletePhrase(h, append(fault.Table().Verbs(), "list"))(cmd, args, typed)
 		},
 	}
 
@@ -71,12 +71,7 @@ func (o faultOptions) run(cmd *cobra.Command, s cli.Streams, h *reach.Host, word
 
 	var done i18n.Text // some faults leave nothing to list
 	if line := strings.Join(words, " "); line != "" && line != "list" {
-		what, err := fault.Read(line)
-		if err == nil {
-			err = client.Post(ctx, d.Client, api.PostFault, api.FaultRequest{Fault: what.Fault()})
-		}
-
-		if err != nil {
+		if err := injectFault(ctx, d, words); err != nil {
 			return err
 		}
 
@@ -103,4 +98,35 @@ func (o faultOptions) run(cmd *cobra.Command, s cli.Streams, h *reach.Host, word
 	}
 
 	return s.Styles().Table(s.Out, s.Texts("FAULT", "SINCE", "TO END IT"), rows, nil)
+}
+
+// injectFault injects or removes the fault that the words describe, once for each replica if they name a service.
+func injectFault(ctx context.Context, d reach.Deployed, words []string) error {
+	phrase, hasName := names.FindPhrase(words, func(line string) bool {
+		_, err := fault.Read(line)
+		return err == nil
+	})
+
+	lines := []string{strings.Join(words, " ")}
+	if hasName {
+		var err error
+		if lines, err = expandPhrase(ctx, d, phrase); err != nil {
+			return err
+		}
+	}
+
+	confirmOnce(d.Client)
+
+	for _, line := range lines {
+		what, err := fault.Read(line)
+		if err != nil {
+			return err
+		}
+
+		if err := client.Post(ctx, d.Client, api.PostFault, api.FaultRequest{Fault: what.Fault()}); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/names"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/i18n"
@@ -22,25 +23,25 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 )
 
-const forwardHelp = `Brings TCP ports of an instance to 127.0.0.1 of this host, until Ctrl-C. They need not be published,
-and may be open only on the loopback address of the machine. After a restart or a replacement, new
-connections go to the new process.
+const forwardHelp = `Forwards TCP ports from 127.0.0.1 on this computer to a service, until you press Ctrl-C. The ports
+do not have to be published. After a restart or an update, new connections go to the new process.
 
-INSTANCE is named as for roboconf exec. Without PORT it takes that of the instance, and prints the
-URL that it exports. Without LOCAL it takes the same number here, or a free one if that is busy.`
+Without PORT, it uses the port of the service, and prints the URL of a database. Without LOCAL, it
+uses the same port number here, or a free port if that one is taken.`
 
 // ForwardCommand returns roboconf forward.
 func ForwardCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	named := ""
 	showPassword := false
 	cmd := &cobra.Command{
-		Use:     "forward [DIR|NAME] INSTANCE [[LOCAL:]PORT...]",
-		Short:   "Bring a port of an instance to this host",
-		Long:    forwardHelp,
-		Example: "  roboconf forward web 5678\n  roboconf forward --at prod postgresql 15432:5432",
+		Use:               "forward [DIR|NAME] SERVICE [[LOCAL:]PORT...]",
+		Short:             "Forward a local port to a service",
+		Long:              forwardHelp,
+		Example:           "  roboconf forward web 5678\n  roboconf forward -e prod postgresql 15432:5432",
+		ValidArgsFunction: names.CompleteFirst(h),
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 || strings.Trim(args[0], "0123456789:") == "" {
-				return errNoInstance
+				return errNoService
 			}
 			return nil
 		},
@@ -146,7 +147,7 @@ func parsePorts(args []string) (pairs []portPair, err error) {
 		for _, part := range strings.SplitN(arg, ":", 2) {
 			n, err := strconv.ParseUint(part, 10, 16)
 			if err != nil || n == 0 {
-				return nil, i18n.Errorf("%q is no TCP port; write PORT or LOCAL:PORT, with numbers from 1 to 65535",
+				return nil, i18n.Errorf("%q is not a TCP port; write PORT or LOCAL:PORT, with numbers from 1 to 65535",
 					arg)
 			}
 			p = portPair{p.remote, uint16(n)}
@@ -160,12 +161,12 @@ func parsePorts(args []string) (pairs []portPair, err error) {
 
 // forwardPorts opens the local ports, prints how to use them, and relays their connections until ctx is cancelled.
 func forwardPorts(ctx context.Context, s cli.Streams, f *forwarder, ports []portPair, showPassword bool) error {
-	path, info, err := f.describeInstance(ctx)
+	label, info, err := f.describeInstance(ctx)
 	if err != nil {
 		return err
 	}
 	if ports[0].remote == 0 && info.Port == 0 {
-		return i18n.Errorf("%s exports no port; name one, as in: roboconf forward %s 8080", path, f.name)
+		return i18n.Errorf("%s has no default port; name one, as in: roboconf forward %[1]s 8080", f.name)
 	}
 
 	listeners, err := listenAll(ports, info)
@@ -179,17 +180,17 @@ func forwardPorts(ctx context.Context, s cli.Streams, f *forwarder, ports []port
 
 	for k, l := range listeners {
 		remote := cmp.Or(ports[k].remote, info.Port)
-		s.Print("%s leads to port %d of %s", l.Addr().String(), remote, path)
+		s.Print("%s is forwarded to port %d of %s", l.Addr().String(), remote, label)
 		if address, hidden := localURL(info.URL, l.Addr().String(), showPassword); address != "" &&
 			remote == info.Port {
-			s.Print("connect to %s", address)
+			s.Print("Connect to %s", address)
 			if hidden {
-				s.Print("--show-password adds the password")
+				s.Print("Add --show-password to include the password.")
 			}
 		}
 	}
 
-	s.Notify("Ctrl-C ends the forwarding")
+	s.Notify("Press Ctrl-C to stop forwarding.")
 	serving, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 
@@ -219,7 +220,7 @@ func listenAll(ports []portPair, info execwire.Info) (listeners []net.Listener, 
 			slices.ContainsFunc(ports, func(o portPair) bool { return cmp.Or(o.remote, info.Port) == wanted })
 		switch {
 		case loops && p.local != 0:
-			return listeners, i18n.Errorf("the instance needs port %d of this host itself; choose another one", wanted)
+			return listeners, i18n.Errorf("the service itself uses port %d on this computer; choose another one", wanted)
 		case loops, p.local == 0 && slices.ContainsFunc(ports, func(o portPair) bool { return o.local == wanted }):
 			wanted = 0
 		}

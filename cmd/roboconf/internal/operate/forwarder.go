@@ -31,11 +31,12 @@ type forwarder struct {
 
 	mu        sync.Mutex
 	path      string
-	isFailing bool // a failure was reported, and no connection has worked since
+	label     string // the name of the replica at path
+	isFailing bool   // a failure was reported, and no connection has worked since
 }
 
-// describeInstance chooses the instance, and returns its path, port and URL.
-func (f *forwarder) describeInstance(ctx context.Context) (path string, info execwire.Info, err error) {
+// describeInstance chooses the instance, and returns its label, port and URL.
+func (f *forwarder) describeInstance(ctx context.Context) (label string, info execwire.Info, err error) {
 	if err := f.chooseInstance(ctx); err != nil {
 		return "", info, err
 	}
@@ -46,7 +47,7 @@ func (f *forwarder) describeInstance(ctx context.Context) (path string, info exe
 	}
 
 	session.Close()
-	return f.path, session.Info, nil
+	return f.label, session.Info, nil
 }
 
 // chooseInstance sets f.path to the best instance for the name. It keeps the current instance as long as that is
@@ -79,10 +80,12 @@ func (f *forwarder) chooseInstance(ctx context.Context) error {
 	}
 	next := found[max(0, slices.IndexFunc(found, stays))].Path
 	if f.path != "" && next != f.path {
-		f.report(i18n.Textf("new connections go to %s", next))
+		f.report(i18n.Textf("New connections go to %s.", names.Label(st, next)))
 	}
 
 	f.path = next
+	f.label = names.Label(st, next)
+
 	return nil
 }
 
@@ -155,7 +158,7 @@ func (f *forwarder) tryConnect(ctx context.Context, port uint16) (*execwire.Sess
 	case err != nil && !f.isFailing:
 		f.report(i18n.Textf("%s; connections wait up to %v", err, restartTimeout))
 	case err == nil && f.isFailing:
-		f.report(i18n.Textf("%s accepts connections again", q.Path))
+		f.report(i18n.Textf("%s accepts connections again", f.label))
 	}
 
 	f.isFailing = err != nil

@@ -2,153 +2,202 @@ package operate
 
 import (
 	"context"
-	"fmt"
-	"slices"
-	"strings"
+	"errors"
+	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
-	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/names"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
+const logsHelp = `Shows the output of the named services, or of all services, in the order in which it was printed.
+The log of a service includes its earlier releases and the replicas that have been replaced.
+
+SERVICE can also be one replica, such as web-2, or a path, such as /vm/server.
+A time is a duration before now, such as 10m or 2d, or a local time, such as 14:30 or
+2030-01-31T14:30:00.
+
+In a terminal, each line starts with the name of its service. In a pipe, it starts with the
+time, the path of the instance and the step that printed it; "run" is the program itself.`
+
+// allLines is the value of --tail that limits nothing.
+const allLines = -1
+
 type logsOptions struct {
-	site, format string
-	follow       bool
-	actions      bool
+	site, format       string
+	tail, since, until string
+	follow, actions    bool
+	timestamps         bool
+	noColor, noPrefix  bool
 }
 
 // LogsCommand returns roboconf logs.
 func LogsCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	o := logsOptions{}
 	cmd := &cobra.Command{
-		Use:   "logs [DIR|NAME] [PATH]",
-		Short: "Show the output of recipes and services",
-		Long: "Shows the output of recipes and services: of the instance at PATH and everything below it, or of all\n" +
-			"instances. Lines with \"run\" are those of a service. Lines with \"probe\" say what its probes measure.",
-		Example: "  roboconf logs /vm/server\n  roboconf logs --follow",
-		Args:    cli.MaximumNArgs(2),
+		Use:               "logs [DIR|NAME] [SERVICE...]",
+		Short:             "Show the output of services",
+		Long:              logsHelp,
+		Example:           "  roboconf logs web\n  roboconf logs -f --tail 20 web worker\n  roboconf logs --since 10m -t",
+		Args:              cobra.ArbitraryArgs,
+		ValidArgsFunction: names.Complete(h),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 1 {
-				return i18n.Errorf("name one instance at most; the output of those below it is shown too")
-			}
-
-			path := ""
-			if len(args) > 0 {
-				path = args[0]
-			}
-
-			return o.run(cmd.Context(), s, h, path)
+			return o.run(cmd.Context(), s, h, args)
 		},
 	}
 
-	cmd.Flags().StringVar(&o.site, "site", "", appdir.SiteUsage)
-	cmd.Flags().BoolVarP(&o.follow, "follow", "f", false, "keep printing new output, until the deployment is removed")
-	cmd.Flags().BoolVar(&o.actions, "actions", false, "show what users did to the deployment instead, and who")
-	cmd.Flags().StringVar(&o.format, "format", "text", "text or json (one object per line)")
-	cli.CompleteWords(cmd, "format", "text", "json")
+	flags := cmd.Flags()
+	flags.StringVar(&o.site, "site", "", appdir.SiteUsage)
+	flags.BoolVarP(&o.follow, "follow", "f", false, "keep printing new output")
+	flags.StringVarP(&o.tail, "tail", "n", "all", "show only this many of the last lines of each service")
+	flags.StringVar(&o.since, "since", "", "show only the lines since this time, such as 10m or 14:30")
+	flags.StringVar(&o.until, "until", "", "show only the lines up to this time")
+	flags.BoolVarP(&o.timestamps, "timestamps", "t", false, "show the date and time of each line")
+	flags.BoolVar(&o.noColor, "no-color", false, "do not use colors")
+	flags.BoolVar(&o.noPrefix, "no-log-prefix", false, "do not show which service printed a line")
+	flags.BoolVar(&o.actions, "actions", false, "show who changed the deployment, and how, instead of the output")
+	cli.FormatFlag(cmd, &o.format, "text or json (one object per line)", "text", "json")
 
 	return cmd
 }
 
-// run prints the log of the instance at path and of the instances below it, or of all instances if path is "".
-func (o logsOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path string) error {
-	if o.format != "text" && o.format != "json" {
-		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
+// run prints the log of the services that the words name, or of all services.
+func (o logsOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, words []string) error {
+	r, err := o.reader(time.Now())
+	if err != nil {
+		return err
 	}
 
 	d, err := h.Choose(ctx, o.site)
-	if err == nil {
-		path = addLeadingSlash(ctx, d, path)
-	}
-
-	if path != "" && !strings.HasPrefix(path, "/") {
-		return i18n.Errorf("%q is not the path of an instance, such as /vm/server, and names no application", path)
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
 
-	printed := false
-	write := func(l api.LogLine) error {
-		if l.Note != "" {
-			s.Notify("%s", l.Note)
-			return nil
-		}
-
-		printed = true
-		display.ReportSkipped(s, l)
-
-		if o.format == "json" {
-			return cli.WriteJSON(s.Out, l, "")
-		}
-
-		_, err := fmt.Fprintln(s.Out, display.LogLine(s, l))
-		return err
+	if o.actions {
+		words = nil // actions belong to no service
 	}
 
-	q := api.LogQuery{Path: path, Actions: o.actions, Follow: o.follow, Stay: o.follow}
-	err = client.Stream(ctx, d.Client, api.GetLogs, q, write)
+	printer := newLogPrinter(s, o)
 
-	if o.follow && ctx.Err() != nil {
-		return nil // stopped with Ctrl-C
-	}
-
-	if err == nil && !printed && o.actions {
-		s.Notify("nobody did anything yet")
-	} else if err == nil && !printed {
-		st, unread := d.Status(ctx)
-		// an unreadable status is no error, because the log was read
-		if err := checkInstance(st, path); err != nil && unread == nil {
+	// Without a need for names, the log can be read even if the status cannot.
+	var st, files api.Status
+	if !o.actions && (printer.showsServices || r.tail != allLines || !areAllPaths(words)) {
+		if st, err = d.Status(ctx); err != nil {
 			return err
 		}
+		files = names.FromFiles(d.Source)
+	}
 
-		if st.Recipes == deployment.Simulated {
-			s.Notify("no output yet: recipes are only simulated; to run them, use roboconf up --recipes run")
-		} else {
-			s.Notify("no output yet")
+	r.selection = selectLogs(st, files, words)
+	printer.alignFor(r.selection, st)
+
+	r.print = printer.print
+	r.stream = func(ctx context.Context, q api.LogQuery, take func(api.LogLine) error) error {
+		return client.Stream(ctx, d.Client, api.GetLogs, q, take)
+	}
+
+	err = r.read(ctx)
+	switch {
+	case o.follow && ctx.Err() != nil:
+		return nil // stopped with Ctrl-C
+	case err != nil || printer.hasPrinted:
+		return err
+	}
+
+	return o.explainEmptyLog(ctx, s, d, words)
+}
+
+// reader returns a reader with the limits that the flags set.
+func (o logsOptions) reader(now time.Time) (*logReader, error) {
+	r := &logReader{query: api.LogQuery{Actions: o.actions}, follow: o.follow, tail: allLines}
+
+	if o.tail != "all" {
+		n, err := strconv.Atoi(o.tail)
+		if err != nil {
+			return nil, i18n.Errorf("--tail needs a number of lines or \"all\", not %q", o.tail)
+		}
+		r.tail = max(n, allLines)
+	}
+
+	var sinceErr, untilErr error
+	r.query.Since, sinceErr = parseLogTime("--since", o.since, now)
+	r.query.Until, untilErr = parseLogTime("--until", o.until, now)
+	if err := errors.Join(sinceErr, untilErr); err != nil {
+		return nil, err
+	}
+
+	if o.until != "" && r.query.Until.Before(r.query.Since) {
+		return nil, i18n.Errorf("--until %s is earlier than --since %s", o.until, o.since)
+	}
+
+	return r, nil
+}
+
+// parseLogTime parses the value of a flag as a duration before now, a date with an optional time, a time of today, or
+// seconds since 1970. It returns the zero time for "".
+func parseLogTime(flag, text string, now time.Time) (time.Time, error) {
+	if text == "" {
+		return time.Time{}, nil
+	}
+
+	if ago, err := scalar.Duration(text); err == nil {
+		return now.Add(-ago), nil
+	}
+
+	for _, layout := range []string{
+		time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateTime, "2006-01-02 15:04", time.DateOnly,
+	} {
+		if t, err := time.ParseInLocation(layout, text, now.Location()); err == nil {
+			return t, nil
 		}
 	}
 
-	return err
+	for _, layout := range []string{time.DateTime, "2006-01-02 15:04"} {
+		if t, err := time.ParseInLocation(layout, now.Format("2006-01-02 ")+text, now.Location()); err == nil {
+			return t, nil
+		}
+	}
+
+	// A shorter number is more likely a duration that lacks its unit.
+	if seconds, err := strconv.ParseUint(text, 10, 64); err == nil && len(text) == 10 {
+		return time.Unix(int64(seconds), 0), nil
+	}
+
+	return time.Time{}, i18n.Errorf("%s needs a duration such as 10m, or a time such as 14:30 or 2030-01-31T14:30:00, "+
+		"not %q", flag, text)
 }
 
-// addLeadingSlash adds the first slash to the path of an instance that lacks it, as the name of a service in Compose
-// does. It returns the path unchanged if no such instance exists.
-func addLeadingSlash(ctx context.Context, d reach.Deployed, path string) string {
-	if path == "" || strings.HasPrefix(path, "/") {
-		return path
+// explainEmptyLog tells the user why nothing was printed. It returns an error if a word is a path that does not exist.
+func (o logsOptions) explainEmptyLog(ctx context.Context, s cli.Streams, d reach.Deployed, words []string) error {
+	st, statusErr := d.Status(ctx) // an unreadable status is no error, because the log was read
+	for _, word := range words {
+		if statusErr == nil && isPath(word) && word != "/" {
+			if _, err := names.Instances(st, word); err != nil {
+				return err
+			}
+		}
 	}
 
-	if st, err := d.Status(ctx); err == nil && checkInstance(st, "/"+path) == nil {
-		return "/" + path
+	switch {
+	case o.tail == "0":
+	case o.since != "" || o.until != "":
+		s.Notify("Nothing was logged in that period.")
+	case o.actions:
+		s.Notify("No actions have been recorded yet.")
+	case st.Recipes == deployment.Simulated:
+		s.Notify("No output yet, because the programs are only simulated. To run them: roboconf up --recipes run")
+	default:
+		s.Notify("No output yet.")
 	}
 
-	return path
-}
-
-// checkInstance returns an error if a deployment has no instance at a path. The paths "" and "/" stand for all
-// instances.
-func checkInstance(st api.Status, path string) error {
-	paths := []string{""}
-	for _, i := range st.Instances {
-		paths = append(paths, i.Path)
-	}
-
-	if slices.Contains(paths, strings.TrimSuffix(path, "/")) {
-		return nil
-	}
-
-	advice := i18n.Text("roboconf status lists them")
-	if similar := near.Names(path, paths); len(similar) > 0 {
-		advice = i18n.Textf("did you mean %s?", similar[0])
-	}
-
-	return i18n.Errorf("find %s in %s: no such instance; %s", path, st.Name, advice)
+	return nil
 }

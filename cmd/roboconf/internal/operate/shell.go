@@ -4,51 +4,125 @@ import (
 	"context"
 	"os"
 	"os/signal"
+	"slices"
+	"strings"
 
 	uv "github.com/charmbracelet/ultraviolet"
 	"github.com/charmbracelet/x/term"
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/names"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 )
+
+const shellHelp = `Opens a shell as root in the container or on the host of a service, or runs a command there.
+SERVICE can also be a path, such as /vm. The exit code is that of the command.
+
+To get the working directory, the user and the variables of the service, use roboconf exec.`
 
 // ShellCommand returns roboconf shell.
 func ShellCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	named := ""
+	o := sessionOptions{}
 	cmd := &cobra.Command{
-		Use:   "shell [DIR|NAME] PATH [-- PROGRAM ARGUMENTS...]",
-		Short: "Open a shell on a machine",
-		Long: "Opens a shell on the machine of the instance at PATH, as root, or runs a program there. " +
-			"A machine that is a container has its own\n" +
-			"file system; a machine that is a process has a folder of this host. The exit code is that of the program.\n" +
-			"For the folder, the account and the variables of an instance, use roboconf exec.",
-		Example: "  roboconf shell /app1\n  roboconf shell --site Lamp /back/mysql -- mysql -e 'show databases'",
-		Args:    cli.MinimumNArgs(1),
+		Use:               "shell [DIR|NAME] SERVICE [COMMAND...]",
+		Short:             "Open a root shell where a service runs",
+		Long:              shellHelp,
+		Example:           "  roboconf shell web\n  roboconf shell /back mysql -e 'show databases'",
+		Args:              cli.MinimumNArgs(1),
+		ValidArgsFunction: names.CompleteFirst(h),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			d, err := h.Choose(cmd.Context(), named)
+			d, err := h.Choose(cmd.Context(), o.site)
 			if err != nil {
 				return err
 			}
 
-			return runShell(cmd.Context(), s, d.Client, api.ShellRequest{
-				Path:    addLeadingSlash(cmd.Context(), d, args[0]),
-				Command: args[1:],
-			})
+			path, err := o.chooseMachine(cmd.Context(), s, d, args[0], args[1:])
+			if err != nil {
+				return err
+			}
+
+			q := api.ShellRequest{Path: path, Command: args[1:], TerminalSize: o.terminalSize(s)}
+			run := func(ctx context.Context, t client.Streams) (int, error) { return d.Shell(ctx, q, t) }
+
+			return attachStreams(cmd.Context(), o.streams(s), q.Width > 0, run)
 		},
 	}
 
-	cmd.Flags().StringVar(&named, "site", "", appdir.SiteUsage)
+	o.addFlags(cmd)
 	return cmd
 }
 
-func runShell(ctx context.Context, s cli.Streams, c *client.Client, q api.ShellRequest) error {
-	q.TerminalSize = terminalSize(s)
-	return attachStreams(ctx, s, func(ctx context.Context, t client.Streams) (int, error) { return c.Shell(ctx, q, t) })
+// chooseMachine returns a path on the machine that a word stands for. It tells the user if there were several.
+func (o sessionOptions) chooseMachine(
+	ctx context.Context, s cli.Streams, d reach.Deployed, word string, command []string,
+) (string, error) {
+	if isPath(word) && o.index == 0 {
+		return word, nil
+	}
+
+	st, err := d.Status(ctx)
+	if err != nil {
+		return "", err
+	}
+
+	found, err := o.candidates(st, word)
+	if err != nil {
+		return "", err
+	}
+
+	chosen := found[0]
+	if named, exists := names.At(st, "/"+word); exists && o.index == 0 {
+		chosen = named
+		found = nil
+	}
+
+	machine := names.MachineOf(st, chosen)
+	if machine.State == lifecycle.NotDeployed && !chosen.Unknown && names.Label(st, chosen.Path) != chosen.Path {
+		return "", i18n.Errorf("%s is not running. To run a command in a new container: %s",
+			names.Label(st, chosen.Path), runAdvice(d, st, chosen, command))
+	}
+
+	isElsewhere := func(i api.Instance) bool { return names.MachineOf(st, i).Path != machine.Path }
+	if slices.ContainsFunc(found, isElsewhere) {
+		if err := names.CheckReplicas(st, word, found); err != nil {
+			return "", err
+		}
+
+		s.Notify("Using %s, one of %d replicas. Choose another with --index.", names.Label(st, chosen.Path), len(found))
+	}
+
+	return chosen.Path, nil
+}
+
+// onlyMachineOf returns a path on the machine that a word stands for, or an error if there are several machines.
+func onlyMachineOf(ctx context.Context, d reach.Deployed, word string) (string, error) {
+	if isPath(word) {
+		return word, nil
+	}
+
+	st, err := d.Status(ctx)
+	if err != nil {
+		return "", err
+	}
+
+	if _, exists := names.At(st, "/"+word); exists {
+		return "/" + word, nil
+	}
+
+	paths, err := names.Machines(st, word)
+	if err != nil {
+		return "", err
+	}
+	if len(paths) > 1 {
+		return "", i18n.Errorf("%s is ambiguous; use one of: %s", word, strings.Join(paths, ", "))
+	}
+
+	return paths[0], nil
 }
 
 // terminalSize returns the size of the user's terminal. It returns the zero size unless both input and output are a
@@ -60,9 +134,11 @@ func terminalSize(s cli.Streams) api.TerminalSize {
 	return api.TerminalSize{}
 }
 
-// attachStreams calls run with the user's streams, for a program on a machine. A terminal is in raw mode until run
-// returns. A nonzero exit code is returned as a cli.ExitCode.
-func attachStreams(ctx context.Context, s cli.Streams, run func(context.Context, client.Streams) (int, error)) error {
+// attachStreams calls run with the user's streams, for a program on a machine. If the program has a terminal, that of
+// the user is in raw mode until run returns. A nonzero exit code is returned as a cli.ExitCode.
+func attachStreams(
+	ctx context.Context, s cli.Streams, hasTerminal bool, run func(context.Context, client.Streams) (int, error),
+) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
@@ -74,7 +150,7 @@ func attachStreams(ctx context.Context, s cli.Streams, run func(context.Context,
 
 	in := cli.TerminalOf(s.In)
 	out := cli.TerminalOf(s.Out)
-	if in != nil && out != nil {
+	if hasTerminal && in != nil && out != nil {
 		t.Sizes = watchTerminalSize(ctx, out)
 		was, err := term.MakeRaw(in.Fd()) // the machine handles every key itself
 		if err != nil {

@@ -73,8 +73,12 @@ func setUpFolderCommand(
 			return err
 		}
 
-		return do(s, newFolderScript(cmd.Context(), d.Client, addLeadingSlash(cmd.Context(), d, args[0]), args[1]),
-			args[2])
+		machine, err := onlyMachineOf(cmd.Context(), d, args[0])
+		if err != nil {
+			return err
+		}
+
+		return do(s, newFolderScript(cmd.Context(), d.Client, machine, args[1]), args[2])
 	}
 
 	return cmd

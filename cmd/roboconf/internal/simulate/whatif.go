@@ -14,9 +14,11 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/help"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/names"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -35,15 +37,18 @@ func WhatIfCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "what-if [--seed N] [--format text|json] [DIR|NAME] CHANGE...|--all|--fix NAME",
 		Short: "Simulate a change, or find all weak points",
-		Long: "Tries an operation or a fault in a simulation, and shows what happens to each instance. " +
-			"The simulation starts from the current state\n" +
-			"of the deployment or, if there is none, with everything started. The deployment itself is not changed.\n" +
-			"CHANGE is a line of a scenario, as for roboconf sim.\n" +
-			"With --all, it simulates the loss of each process, machine and server of the files. It tells what\n" +
-			"visitors notice, which data are lost, the greatest load, the price, and which fixes help.\n" +
-			"Exit code: 0 the change was tried, 1 it would be rejected, 2 it could not be tried.",
-		Example: "  roboconf new lamp --from lamp\n  roboconf what-if lamp stop /back/mysql\n" +
-			"  roboconf what-if lamp load /front/haproxy sessions 500 shared by Tomcat\n  roboconf what-if Lamp crash /app1",
+		Long: "Simulates an operation or a fault, and shows its effect on each service. The simulation starts from\n" +
+			"the current state of the deployment, or with everything running if there is no deployment.\n" +
+			"Nothing real is changed. CHANGE is a line of a scenario, as for roboconf sim; in place of a path,\n" +
+			"you can name a service.\n" +
+			"\n" +
+			"With --all, it simulates the loss of each process, container and server. It reports what visitors\n" +
+			"notice, which data is lost, the peak load, the cost, and which fixes help.\n" +
+			"\n" +
+			"Exit code: 0 if the change was simulated, 1 if it would be rejected, 2 on any other error.",
+		Example: "  roboconf new lamp --from lamp\n  roboconf what-if lamp stop mysql\n" +
+			"  roboconf what-if lamp load haproxy sessions 500 shared by Tomcat\n  roboconf what-if Lamp crash /app1",
+		ValidArgsFunction: names.CompletePhrase(h, changeVerbs()),
 		Args: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case o.backup != "" && o.fix == "":
@@ -61,15 +66,10 @@ func WhatIfCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return o.run(cmd.Context(), s, h, args[0])
 			case len(args) == 1:
 				usage := help.In(s.Language()).Usage(cmd)
-				return i18n.Errorf("name a change, such as stop /back/mysql; usage: %s", usage)
+				return i18n.Errorf("name a change, such as stop web; usage: %s", usage)
 			}
 
-			change, err := scenario.Parse("", strings.Join(args[1:], " "))
-			if invalid, ok := errors.AsType[*scenario.Error](err); ok {
-				return i18n.Errorf("%s: %s", strings.Join(args[1:], " "), invalid.Reason())
-			}
-
-			outcome, started, err := simulateChange(cmd.Context(), s, h, args[0], o.seed, change)
+			outcome, started, err := simulateChange(cmd.Context(), s, h, args[0], o.seed, args[1:])
 			if err != nil {
 				return err
 			}
@@ -104,20 +104,63 @@ func (o *weakOptions) addFlags(cmd *cobra.Command) {
 
 // BeginsWithApplication reports whether the arguments of what-if name an application before the change.
 func BeginsWithApplication(args []string) bool {
-	isChange := func(words []string) bool {
-		story, err := scenario.Parse("", strings.Join(words, " "))
-		return err == nil && len(story.Acts) > 0
+	rest := strings.Join(args[1:], " ")
+	all := strings.Join(args, " ")
+	isVerb := slices.Contains(changeVerbs(), args[0])
+
+	return isChange(rest) || (!isChange(all) && (!isVerb || appdir.IsApplication(args[0])))
+}
+
+// changeVerbs returns the words with which a change usually begins.
+func changeVerbs() []string {
+	verbs := slices.Concat(operation.Table().Verbs(), fault.Table().Verbs(), []string{"load"})
+	slices.Sort(verbs)
+
+	return slices.Compact(verbs)
+}
+
+// isChange reports whether a line is a step of a scenario.
+func isChange(line string) bool {
+	story, err := scenario.Parse("", line)
+	return err == nil && len(story.Acts) > 0
+}
+
+// parseChange parses the lines of a change.
+func parseChange(lines ...string) (*scenario.Story, error) {
+	change, err := scenario.Parse("", strings.Join(lines, "\n"))
+	if invalid, ok := errors.AsType[*scenario.Error](err); ok {
+		return nil, i18n.Errorf("%s: %s", lines[0], invalid.Reason())
 	}
-	isVerb := slices.Contains(slices.Concat(operation.Table().Verbs(), fault.Table().Verbs(), []string{"load"}),
-		args[0])
-	return isChange(args[1:]) || (!isChange(args) && (!isVerb || appdir.IsApplication(args[0])))
+
+	return change, err
+}
+
+// parseNamedChange parses a change that names a service of the deployment, or of the files if view is nil.
+func parseNamedChange(phrase names.Phrase, app *model.Application, view *api.View) (*scenario.Story, error) {
+	if view != nil && view.App.Graph != nil {
+		app = &model.Application{Descriptor: app.Descriptor, Graph: view.App.Graph, Instances: view.App.Instances}
+	}
+
+	lines, err := phrase.Lines(names.FromModel(app))
+	if err != nil {
+		return nil, err
+	}
+
+	return parseChange(lines...)
 }
 
 // simulateChange simulates a change, starting from the state of the deployment or, if there is none, with everything
 // started. started is the number of started instances before the change.
 func simulateChange(
-	ctx context.Context, s cli.Streams, h *reach.Host, named string, seed uint64, change *scenario.Story,
+	ctx context.Context, s cli.Streams, h *reach.Host, named string, seed uint64, words []string,
 ) (o whatif.Outcome, started int, err error) {
+	phrase, hasName := names.FindPhrase(words, isChange)
+
+	change, err := parseChange(strings.Join(words, " "))
+	if err != nil && !hasName {
+		return o, 0, err
+	}
+
 	view, dir, err := currentView(ctx, h, named)
 	if err != nil {
 		return o, 0, err
@@ -126,6 +169,12 @@ func simulateChange(
 	app, settings, err := appfiles.LoadRunnable(s, dir)
 	if err != nil {
 		return o, 0, err
+	}
+
+	if hasName {
+		if change, err = parseNamedChange(phrase, app, view); err != nil {
+			return o, 0, err
+		}
 	}
 
 	appfiles.WarnOfEvents(s, app.Scripts, change)

@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/names"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
@@ -35,102 +36,218 @@ type whyOptions struct {
 	simulate bool
 }
 
+const whyHelp = `Explains the state of a service and, if it is not running, what it is waiting for and what you can
+do. Without a service, it explains everything that is not running. SERVICE can also be one replica,
+such as web-2, or a path, such as /vm/server.
+
+If the application is not deployed, or with --simulate, it simulates a deployment instead. If the
+service does not start there, it shows the reason and the smallest change that fixes it.
+
+Exit code: 0 if the service is running or starts in the simulation, 1 if not or if its state is
+unknown, 2 on any other error.`
+
 // WhyCommand returns roboconf why.
 func WhyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	o := whyOptions{}
 	cmd := &cobra.Command{
-		Use:   "why [--seed N] [--format text|json] [DIR|NAME] PATH",
-		Short: "Explain why an instance is not started, and how to fix it",
-		Long: "If the application is deployed, explains the current state of the instance. Otherwise, or with --simulate, shows what\n" +
-			"it needs and which instances export it, then simulates the deployment and shows when the instance " +
-			"starts. If it does not start, shows\n" +
-			"the reason and the smallest change that fixes it.\n" +
-			"A deployed machine is explained with the instances on it; the exit code is about the machine alone.\n" +
-			"Exit code: 0 it is started, or starts in the simulation, 1 it does not or that is not known, 2 the command could not run.",
-		Example: "  roboconf new lamp --from lamp\n  roboconf why lamp /app1/tomcat/guestbook",
-		Args:    cli.RangeArgs(1, 2),
+		Use:   "why [DIR|NAME] [SERVICE]",
+		Short: "Explain why a service is not running, and how to fix it",
+		Long:  whyHelp,
+		Example: "  roboconf new lamp --from lamp\n  roboconf why lamp tomcat\n" +
+			"  roboconf why lamp /app1/tomcat/guestbook",
+		Args:              cli.MaximumNArgs(2),
+		ValidArgsFunction: names.CompleteFirst(h),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 1 {
+				return o.run(cmd.Context(), s, h, args[0], "")
+			}
+			if strings.TrimSpace(args[1]) == "" {
+				return i18n.Errorf("an argument is empty: give it a value, or leave it out")
+			}
+
 			return o.run(cmd.Context(), s, h, args[0], args[1])
 		},
 	}
 
 	cmd.Flags().Uint64Var(&o.seed, "seed", 1, "seed of the random numbers")
 	cmd.Flags().BoolVar(&o.simulate, "simulate", false, "answer from a simulation, even if the application is deployed")
-	cmd.Flags().StringVar(&o.format, "format", "text", "text or json")
-	cli.CompleteWords(cmd, "format", "text", "json")
+	cli.FormatFlag(cmd, &o.format, "text or json (one object per replica)", "text", "json")
 
 	return cmd
 }
 
-// run explains the instance at path from its deployment if there is one, and from a simulation otherwise.
-func (o whyOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, named, path string) error {
-	write, known := map[string]func(cli.Streams, whyView) error{"text": writeWhy, "json": writeWhyJSON}[o.format]
-	if !known {
-		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
+// WhyNamesApplication reports whether the arguments of why begin with an application. A single argument is one
+// if it is the folder of an application, and the current folder is not.
+func WhyNamesApplication(args []string) bool {
+	return len(args) > 1 || (appdir.IsApplication(appdir.ModelOf(args[0])) && !appdir.IsApplication(appdir.Current()))
+}
+
+// run explains what a word stands for, or everything if the word is "". It asks the deployment if there is one, and a
+// simulation otherwise.
+func (o whyOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, named, word string) error {
+	if o.simulate {
+		return o.askSimulation(ctx, s, cmp.Or(named, appdir.Current()), word)
 	}
 
-	path = "/" + strings.TrimPrefix(path, "/") // the model accepts both forms, but a run needs the slash
-	dir := cmp.Or(named, appdir.Current())
-	if !o.simulate {
-		var err error
-		if dir, err = h.ChooseReference(named); err != nil {
-			return err
+	dir, err := h.ChooseReference(named)
+	if err != nil {
+		return err
+	}
+
+	d, isDeployed, err := h.MaybeDeployed(ctx, dir)
+	if err != nil {
+		return err
+	}
+
+	var missing error // why the deployment cannot answer
+	if isDeployed {
+		missing = o.askDeployment(ctx, s, d, word)
+		if !errors.Is(missing, api.ErrNoInstance) || d.Environment != "" {
+			return missing
 		}
 
-		if v, there, err := explainDeployed(ctx, h, dir, path); there || err != nil {
-			return o.printAnswer(s, v, write, err)
+		dir = d.Source // the files may have gained the service since the lab was started
+	}
+
+	if !strings.HasPrefix(word, "/") {
+		_, _, unknown := subjectOf(names.FromFiles(dir), word)
+		if unknown != nil && missing != nil {
+			return missing
+		}
+
+		if unknown == nil && appdir.IsApplication(dir) {
+			s.Notify("Not deployed locally, so this is a simulation. To start it: %s",
+				appdir.SelectorOf(dir, "").Apply())
 		}
 	}
 
+	return o.askSimulation(ctx, s, dir, word)
+}
+
+// askDeployment explains what a word stands for in a deployment. It returns api.ErrNoInstance if that is nothing.
+func (o whyOptions) askDeployment(ctx context.Context, s cli.Streams, d reach.Deployed, word string) error {
+	explain := func(path string) (whyView, error) { return explainDeployed(ctx, d, path) }
+	if strings.HasPrefix(word, "/") {
+		return o.printAnswers(s, []string{word}, explain)
+	}
+
+	st, err := d.Status(ctx)
+	if err != nil {
+		return err
+	}
+
+	list, paths, err := subjectOf(st, word)
+	switch {
+	case err != nil:
+		return api.ErrNoInstance.Errorf("%w", err)
+	case len(paths) > 0:
+		return o.printAnswers(s, paths, explain)
+	}
+
+	return o.explainServices(ctx, s, d, st, list, word == "")
+}
+
+// subjectOf returns the services that a word stands for, or all services for "". If the word names instances that are
+// not replicas, such as a machine, or is a path without its first slash, it returns their paths instead.
+func subjectOf(st api.Status, word string) (list []api.Service, paths []string, err error) {
+	if word == "" {
+		return st.Services(), nil, nil
+	}
+
+	targets, err := names.Targets(st, word)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	_, isService := names.Service(st, word)
+	if isService || word == names.Label(st, targets[0].Path) {
+		list, err = names.Services(st, []string{word})
+		return list, nil, err
+	}
+
+	for _, i := range targets {
+		paths = append(paths, i.Path)
+	}
+
+	return nil, paths, nil
+}
+
+// askSimulation explains what a word stands for in a simulated deployment of the files.
+func (o whyOptions) askSimulation(ctx context.Context, s cli.Streams, dir, word string) error {
 	app, settings, err := appfiles.LoadRunnable(s, dir)
 	if err != nil {
 		return err
 	}
-	if model.Find(app.Instances, path) == nil {
+
+	if strings.HasPrefix(word, "/") && model.Find(app.Instances, word) == nil {
 		return i18n.Errorf("find %s in %s: no such instance; there are %s",
-			path, dir, strings.Join(firstInstancePaths(app), ", "))
+			word, dir, strings.Join(firstInstancePaths(app), ", "))
+	}
+
+	paths := []string{word}
+	var list []api.Service
+	if !strings.HasPrefix(word, "/") {
+		if list, paths, err = subjectOf(names.FromModel(app), word); err != nil {
+			return err
+		}
 	}
 
 	settings.Seed = o.seed
-	v, err := explainInstance(ctx, app, settings, path)
-	return o.printAnswer(s, v, write, err)
-}
-
-// printAnswer prints v unless err is set. It returns cli.ErrProblems if the instance is not started.
-func (o whyOptions) printAnswer(s cli.Streams, v whyView, write func(cli.Streams, whyView) error, err error) error {
+	world, err := cli.Interruptible(ctx, func() *simulator.World { return deployedWorld(app, settings) })
 	if err != nil {
 		return err
 	}
 
+	for _, service := range list {
+		for _, replica := range service.Replicas {
+			path, starts := firstNotStarted(world.Statuses(), replica)
+			if !starts || word != "" {
+				paths = append(paths, path)
+			}
+		}
+	}
+
+	if len(paths) == 0 && o.format == "text" {
+		s.Print("All services of %s start in a simulation.", app.Descriptor.Name)
+	}
+
+	return o.printAnswers(s, paths, func(path string) (whyView, error) {
+		return explainInstance(ctx, app, settings, world, path)
+	})
+}
+
+// printAnswers prints the explanation of each path. It returns cli.ErrProblems if an instance is not started.
+func (o whyOptions) printAnswers(s cli.Streams, paths []string, explain func(path string) (whyView, error)) error {
+	write := writeWhyJSON
 	if o.format == "text" {
 		s = s.Cleaned()
+		write = writeWhy
 	}
 
-	if err := write(s, v); err != nil {
-		return err
+	var result error
+	for _, path := range paths {
+		v, err := explain(path)
+		if err != nil {
+			return err
+		}
+
+		if err := write(s, v); err != nil {
+			return err
+		}
+
+		if !v.Started {
+			result = cli.ErrProblems
+		}
 	}
 
-	if !v.Started {
-		return cli.ErrProblems
-	}
-
-	return nil
+	return result
 }
 
-// explainDeployed asks the deployment, which is found by folder or name, to explain an instance. found is false if
-// there is no deployment, or if a lab does not have the instance.
-func explainDeployed(ctx context.Context, h *reach.Host, reference, path string) (v whyView, found bool, err error) {
-	d, found, err := h.MaybeDeployed(ctx, reference)
-	if !found {
-		return v, false, err
-	}
-
+// explainDeployed asks a deployment to explain the instance at a path.
+func explainDeployed(ctx context.Context, d reach.Deployed, path string) (v whyView, err error) {
 	e, err := client.Get(ctx, d.Client, api.GetWhy, api.PathQuery{Path: path})
-	if errors.Is(err, api.ErrNoInstance) && d.Environment == "" {
-		return v, false, nil
-	}
 	if err != nil {
-		return v, false, err
+		return v, err
 	}
 
 	state, since := e.Now()
@@ -156,7 +273,7 @@ func explainDeployed(ctx context.Context, h *reach.Host, reference, path string)
 		err = v.addInstances(ctx, d.Client)
 	}
 
-	return v, true, err
+	return v, err
 }
 
 // addInstances adds the reasons and the advice for the topmost instances on a machine that are not started.
@@ -244,9 +361,20 @@ type needView struct {
 	From     []string `json:"from"`
 }
 
-// explainInstance simulates the deployment, and explains whether the instance at path starts. If it does not, the
+// deployedWorld simulates the deployment of an application until nothing changes any more.
+func deployedWorld(app *model.Application, o simulator.Options) *simulator.World {
+	w := simulator.New(app, o)
+	w.Do(manager.DeployAndStart{})
+	w.Settle(maxVirtualTime)
+
+	return w
+}
+
+// explainInstance explains whether the instance at path has started in a simulated deployment. If it has not, the
 // answer includes the smallest change that makes it start.
-func explainInstance(ctx context.Context, app *model.Application, o simulator.Options, path string) (whyView, error) {
+func explainInstance(
+	ctx context.Context, app *model.Application, o simulator.Options, world *simulator.World, path string,
+) (whyView, error) {
 	i := model.Find(app.Instances, path)
 	v := whyView{
 		Path:      path,
@@ -255,18 +383,6 @@ func explainInstance(ctx context.Context, app *model.Application, o simulator.Op
 		Needs:     findNeeds(app, i.Component, path),
 		Reasons:   []i18n.Text{},
 		Advice:    []i18n.Text{},
-	}
-
-	deployed := func() *simulator.World {
-		w := simulator.New(app, o)
-		w.Do(manager.DeployAndStart{})
-		w.Settle(maxVirtualTime)
-		return w
-	}
-
-	world, err := cli.Interruptible(ctx, deployed)
-	if err != nil {
-		return v, err
 	}
 
 	answer := explain.Why(app.Graph, world.Statuses(), path)
@@ -285,7 +401,7 @@ func explainInstance(ctx context.Context, app *model.Application, o simulator.Op
 	}
 
 	fix, err := cli.Interruptible(ctx, func() whatif.Fix {
-		c, _ := whatif.Shortest(func() whatif.World { return deployed() }, app.Graph, path, func() bool {
+		c, _ := whatif.Shortest(func() whatif.World { return deployedWorld(app, o) }, app.Graph, path, func() bool {
 			return ctx.Err() != nil
 		})
 		return c
