@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"os"
@@ -30,7 +29,7 @@ func Read(file, path string) ([]api.LogLine, error) {
 type Cursor struct {
 	Path  string // see api.LogLine.About
 	After uint64 // the Seq of the last line that the reader has seen, or 0 at the start
-	// Matches selects lines by further conditions. It may be nil.
+	// Matches selects lines by further conditions on their time and path. It may be nil.
 	Matches func(api.LogLine) bool
 
 	skipped uint64 // missed lines that have not been reported to the reader yet
@@ -60,6 +59,12 @@ func (c *Cursor) advance(l api.LogLine, take func(api.LogLine) error) error {
 
 // Read passes the stored lines after the cursor to take, and advances the cursor. It stops if take returns an error.
 func (c *Cursor) Read(file string, take func(api.LogLine) error) error {
+	return c.scan(file, func(head api.LogLine, encoded []byte) error { return decode(head, encoded, take) })
+}
+
+// scan advances the cursor over the stored lines. For each selected line, it calls take with the fields that parseHead
+// returns and with the JSON of the line, which is only valid during the call.
+func (c *Cursor) scan(file string, take func(head api.LogLine, encoded []byte) error) error {
 	var files []*os.File
 	for _, name := range []string{file, file + ".old"} { // In this order, a rename in between hides no line.
 		f, err := os.Open(name)
@@ -78,15 +83,15 @@ func (c *Cursor) Read(file string, take func(api.LogLine) error) error {
 		in := bufio.NewScanner(f)
 		in.Buffer(nil, 4<<20)
 		for in.Scan() {
-			var l api.LogLine
-			if json.Unmarshal(in.Bytes(), &l) != nil {
+			l, isComplete := parseHead(in.Bytes())
+			if !isComplete {
 				continue // A crash cut this line.
 			}
 
 			seq = cmp.Or(l.Seq, seq+1)
 			l.Seq = seq
 
-			if err := c.advance(l, take); err != nil {
+			if err := c.advance(l, func(head api.LogLine) error { return take(head, in.Bytes()) }); err != nil {
 				return err
 			}
 		}
@@ -105,17 +110,19 @@ func (c *Cursor) ReadLast(file string, n int, take func(api.LogLine) error) erro
 		return c.Read(file, take)
 	}
 
+	// Most lines are dropped, so Text holds the JSON of a line until it is known to be among the last ones.
 	last := api.LogTail{Limit: n}
-	err := c.Read(file, func(l api.LogLine) error {
-		last.Add(l.Path, l)
+	err := c.scan(file, func(head api.LogLine, encoded []byte) error {
+		head.Text = string(encoded)
+		last.Add(head.Path, head)
 		return nil
 	})
 	if err != nil {
 		return err
 	}
 
-	for _, l := range last.Lines() {
-		if err := take(l); err != nil {
+	for _, head := range last.Lines() {
+		if err := decode(head, []byte(head.Text), take); err != nil {
 			return err
 		}
 	}
