@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/service"
 )
 
-// applyOptions returns the context of an instance with the user, the directory and the variables that a client asks for.
+// applyOptions returns the context of an instance with the user, the directory and the variables of a request.
 func applyOptions(instance service.ExecContext, o execwire.Options) (service.ExecContext, error) {
 	if o.User != "" {
 		account, err := program.LookUp(os.DirFS("/"), o.User)

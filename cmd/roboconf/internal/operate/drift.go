@@ -98,7 +98,9 @@ func DriftCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 }
 
 // resolveDriftsOf applies a choice to the machines that a word stands for, one after the other, and reports each.
-func resolveDriftsOf(ctx context.Context, s cli.Streams, d reach.Deployed, list []api.Drift, choice, word string) error {
+func resolveDriftsOf(
+	ctx context.Context, s cli.Streams, d reach.Deployed, list []api.Drift, choice, word string,
+) error {
 	paths := []string{word}
 	if !isPath(word) {
 		st, err := d.Status(ctx)

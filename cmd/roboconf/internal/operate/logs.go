@@ -44,10 +44,11 @@ type logsOptions struct {
 func LogsCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	o := logsOptions{}
 	cmd := &cobra.Command{
-		Use:               "logs [DIR|NAME] [SERVICE...]",
-		Short:             "Show the output of services",
-		Long:              logsHelp,
-		Example:           "  roboconf logs web\n  roboconf logs -f --tail 20 web worker\n  roboconf logs --since 10m -t",
+		Use:   "logs [DIR|NAME] [SERVICE...]",
+		Short: "Show the output of services",
+		Long:  logsHelp,
+		Example: "  roboconf logs web\n  roboconf logs -f --tail 20 web worker\n" +
+			"  roboconf logs --since 10m -t",
 		Args:              cobra.ArbitraryArgs,
 		ValidArgsFunction: names.Complete(h),
 		RunE: func(cmd *cobra.Command, args []string) error {

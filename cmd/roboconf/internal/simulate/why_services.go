@@ -133,8 +133,8 @@ func writeConclusion(s cli.Streams, st api.Status, allReady bool) {
 	}
 }
 
-// firstNotStarted returns the path of a replica, or of its first part, that has not started in a simulation. If all have
-// started, it returns the path of the replica and true.
+// firstNotStarted returns the path of a replica, or of its first part, that has not started in a simulation. If all
+// have started, it returns the path of the replica and true.
 func firstNotStarted(statuses []manager.Status, replica api.Replica) (path string, starts bool) {
 	for _, i := range append([]api.Instance{replica.Instance}, replica.Parts...) {
 		isStarted := func(s manager.Status) bool { return s.Path == i.Path && s.State == lifecycle.DeployedStarted }
