@@ -100,7 +100,7 @@ func writeReplica(
 
 	switch {
 	case sum.State.Ready():
-	case sum.State == present.ServiceStopped:
+	case sum.State == present.ServiceStopped, sum.State == present.ServiceNotCreated:
 		line("  To start it: %s", selector.CommandWith("start", shellword.Join(label)))
 	default:
 		for _, reason := range v.Reasons {
