@@ -59,12 +59,13 @@ type Plan struct {
 	// Warnings describe other effects of the changes.
 	Warnings []i18n.Text
 
-	root     string
-	options  InitOptions
-	packages []detect.Service // the packages to add
-	balancer compose.Balancer // the balancer to add
-	baseline baseline
-	previous string // the encoded baseline on which the plan is based
+	labChanges []Change // they keep the instances of the lab valid
+	root       string
+	options    InitOptions
+	packages   []detect.Service // the packages to add
+	balancer   compose.Balancer // the balancer to add
+	baseline   baseline
+	previous   string // the encoded baseline on which the plan is based
 }
 
 // Change describes a change to one file. An empty text means that the file does not exist.
@@ -129,6 +130,11 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 
 	if p.New {
 		return p, nil
+	}
+
+	p.labChanges, err = planLab(ctx, root, c, labChoice{})
+	if err != nil {
+		return nil, err
 	}
 
 	return p, p.planChanges(old.fileTexts(), fileTexts(p.App))
@@ -283,7 +289,7 @@ func (p *Plan) write(ctx context.Context) error {
 		return nil
 	}
 
-	for _, c := range p.Changes {
+	for _, c := range slices.Concat(p.Changes, p.labChanges) {
 		if err := p.updateFile(c.Name, c.After); err != nil {
 			return err
 		}
@@ -313,6 +319,7 @@ func (p *Plan) updateFile(name, text string) error {
 func (p *Plan) createModel(ctx context.Context) error {
 	files := fileTexts(p.App)
 	files[baselineFile] = p.baseline.encode()
+	files[".gitattributes"] = gitAttributes + baselineFile + " linguist-generated\n"
 	_ = os.Remove(p.Model) // the folder may exist and be empty
 	return createAtomically(p.Model, p.App.Name, func(tmp string) error {
 		for _, name := range modelFolders {

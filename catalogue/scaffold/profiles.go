@@ -35,7 +35,7 @@ func checkProfiles(app *compose.Application, named []string) error {
 
 // hadInstance reports whether a service had an instance when the model was last generated.
 func (b baseline) hadInstance(s compose.Service) bool {
-	return slices.Contains(b.Files[instancesFile], "\tinstance of "+s.Component+" {")
+	return declaresInstance(strings.Join(b.Files[instancesFile], "\n"), s)
 }
 
 // formerProfiles returns the profiles that were enabled in a model without recorded inputs. These are the profiles

@@ -25,10 +25,11 @@ type RefreshOptions struct {
 	// Environment is the name of the environment that is about to be deployed, or "" for the lab. An environment does
 	// not read .env, and does not get the profiles that were enabled for the lab.
 	Environment string
-	// Profiles lists the Compose profiles to enable. An unknown profile is an error.
+	// Profiles lists the Compose profiles to enable in the lab. Their services stay enabled in later calls. An unknown
+	// profile is an error.
 	Profiles []string
-	// Services lists the services that the user named. Those that are behind a profile are enabled, and other names are
-	// ignored.
+	// Services lists the services that the user named. Those that are behind a profile are enabled in the lab, and other
+	// names are ignored.
 	Services []string
 	// NewLab means that the lab does not exist yet. The services that earlier calls have enabled for the lab are then
 	// disabled again, as after docker compose down.
@@ -43,7 +44,8 @@ type RefreshOptions struct {
 type Refreshed struct {
 	// Updated reports whether the model has changed.
 	Updated bool
-	// Changed lists the user's files that caused the update, relative to the project.
+	// Changed lists the user's files that caused the update, relative to the project. It is empty if only the
+	// enabled profiles have changed.
 	Changed []string
 	// Warnings must be shown to the user. There may be some even if the model has not changed.
 	Warnings []i18n.Text

@@ -10,6 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/textfile"
 )
@@ -35,7 +36,7 @@ func (r *refresh) refreshProject(ctx context.Context) error {
 		return err
 	}
 
-	if err := checkProfiles(c.app, r.Profiles); err != nil {
+	if err := r.refreshLab(ctx, c); err != nil {
 		return err
 	}
 
@@ -49,6 +50,63 @@ func (r *refresh) refreshProject(ctx context.Context) error {
 	}
 
 	return r.draftChanges(ctx, old, c)
+}
+
+// refreshLab drafts the instances of the services that only the lab gets. For an environment, it only keeps them valid.
+func (r *refresh) refreshLab(ctx context.Context, c *conversion) error {
+	if err := checkProfiles(c.app, r.Profiles); err != nil {
+		return err
+	}
+
+	var choice labChoice
+	if r.Environment == "" {
+		choice = labChoice{r.labProfiles(c), r.Services, r.NewLab}
+	}
+
+	for _, name := range r.Profiles {
+		if r.Environment != "" && !slices.Contains(c.source.Profiles, name) {
+			return i18n.Errorf("environments only get the profiles of the model; to add %s to them, run: %s",
+				name, command("init --profile "+shellword.Join(name), r.root))
+		}
+	}
+
+	changes, err := planLab(ctx, r.root, c, choice)
+	if err != nil || len(changes) == 0 {
+		return err
+	}
+
+	return r.draftFiles(changes)
+}
+
+// labProfiles returns the profiles that the user has chosen for this run. As in Compose, the flag takes precedence over
+// COMPOSE_PROFILES, and the shell over .env.
+func (r *refresh) labProfiles(c *conversion) []string {
+	if len(r.Profiles) > 0 {
+		return r.Profiles
+	}
+
+	if value, found := lookupIn(nil, r.LookupEnv)(compose.ProfilesVariable); found {
+		return compose.SplitProfiles(value)
+	}
+
+	return c.app.VariableProfiles
+}
+
+// draftFiles adds changes to the draft.
+func (r *refresh) draftFiles(changes []Change) error {
+	if err := r.openDraft(); err != nil {
+		return i18n.Errorf("update the model in %s: %w", r.model, err)
+	}
+
+	for _, change := range changes {
+		if text, _, _ := textfile.Read(r.draft.FS(), change.Name); text != change.Before { // a missing file is empty
+			return i18n.Errorf("%s was changed meanwhile; nothing was written, try again", change.Name)
+		}
+		r.draft.SetFile(change.Name, change.After)
+	}
+
+	r.result.Updated = true
+	return nil
 }
 
 // isDetached reports whether the model has replaced the files from which it was converted.
@@ -290,15 +348,8 @@ func (r *refresh) draftChanges(ctx context.Context, old baseline, c *conversion)
 		return &ConflictError{p.Conflicts, command("init", r.root)}
 	}
 
-	if err := r.openDraft(); err != nil {
-		return i18n.Errorf("update the model in %s: %w", r.model, err)
-	}
-
-	for _, change := range p.Changes {
-		if text, _, _ := textfile.Read(r.draft.FS(), change.Name); text != change.Before { // a missing file is empty
-			return i18n.Errorf("%s was changed meanwhile; nothing was written, try again", change.Name)
-		}
-		r.draft.SetFile(change.Name, change.After)
+	if err := r.draftFiles(p.Changes); err != nil {
+		return err
 	}
 
 	r.draft.SetFile(baselineFile, p.baseline.encode())
@@ -312,7 +363,6 @@ func (r *refresh) draftChanges(ctx context.Context, old baseline, c *conversion)
 
 // describeChanges fills in the result for a planned update.
 func (r *refresh) describeChanges(old baseline, p *Plan) {
-	r.result.Updated = true
 	r.result.Warnings = slices.Concat(r.result.Warnings, p.Warnings, droppedParts(old, p.App))
 	for _, s := range p.packages {
 		r.warn("added the service %s, which the program now needs", s)

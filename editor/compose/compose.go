@@ -151,6 +151,8 @@ type Service struct {
 	// Profiles lists the profiles of the service. Disabled means that it has no instance because of them.
 	Profiles []string
 	Disabled bool
+	// Instances is the text that declares the instances of the service.
+	Instances string
 	// Ports lists the published ports, and Mounts the mounted folders and files of the host, in the short syntax of
 	// Compose.
 	Ports, Mounts []string

@@ -15,11 +15,15 @@ type dependency struct {
 	startOnly bool
 }
 
+// SplitProfiles returns the profiles in a value of COMPOSE_PROFILES.
+func SplitProfiles(value string) []string {
+	return strings.FieldsFunc(value, func(r rune) bool { return r == ',' || r == ' ' })
+}
+
 // countReplicas sets the number of machines of each service. A service with a profile has none (compose-spec,
 // 15-profiles.md), unless the profile is selected or another service needs it.
 func (c *conversion) countReplicas() {
-	selected := c.variable(profilesVariable).Value
-	c.app.VariableProfiles = strings.FieldsFunc(selected, func(r rune) bool { return r == ',' || r == ' ' })
+	c.app.VariableProfiles = SplitProfiles(c.variable(ProfilesVariable).Value)
 
 	profiles := c.source.Profiles
 	if profiles == nil {

@@ -132,7 +132,7 @@ var serviceTreatments = map[string]treatment{
 	"pre_start":          leftOut("hooks are not run; put the commands into `command`, or into a job"),
 	"pre_stop":           leftOut("hooks are not run; put the commands into `command`, or into a job"),
 	"privileged":         asOption("privileged").withConsent(),
-	"profiles":           handled("no instance unless `COMPOSE_PROFILES` or a dependency asks for it"),
+	"profiles":           handled("see [Profiles](../guides/compose.md#profiles)"),
 	"provider":           leftOut("the file does not say what the provider creates; write recipes for it"),
 	"pull_policy":        leftOut(noPull).except("missing", "if_not_present", "never", "build"),
 	"pull_refresh_after": leftOut(noPull),

@@ -196,9 +196,9 @@ func (c *conversion) convertPorts(s *service) {
 		s.port = cmp.Or(s.port, int(p.Target))
 		parts := splitAtColons(item)
 		hasFixedHostPort := p.Published != "" && !strings.Contains(p.Published, "-")
-		if n := len(parts); s.replicas > 1 && hasFixedHostPort && n > 1 {
+		if n := len(parts); s.GetScale() > 1 && hasFixedHostPort && n > 1 {
 			c.noteAt(c.lines.findItem(s.Name, "ports", item), s.Name, Changed, "ports",
-				"%d copies cannot share the port %s of the host, so each gets a free one", s.replicas, parts[n-2])
+				"%d copies cannot share the port %s of the host, so each gets a free one", s.GetScale(), parts[n-2])
 			parts[n-2] = ""
 			item = strings.TrimPrefix(strings.Join(parts, ":"), ":")
 		}

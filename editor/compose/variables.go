@@ -13,7 +13,7 @@ import (
 // The variables that Compose itself reads or sets.
 const (
 	ProjectVariable  = "COMPOSE_PROJECT_NAME"
-	profilesVariable = "COMPOSE_PROFILES"
+	ProfilesVariable = "COMPOSE_PROFILES"
 )
 
 var variableName = regexp.MustCompile(`^\$\{?([A-Za-z_][A-Za-z0-9_]*)`)

@@ -67,6 +67,7 @@ func (c *conversion) generateFiles() {
 			Job:       s.isJob,
 			Profiles:  s.Profiles,
 			Disabled:  s.isDisabled,
+			Instances: s.instanceDefinitions(),
 			Ports:     s.publishedPorts,
 			Mounts:    s.mounts,
 		})

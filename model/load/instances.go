@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/roboconf/workbench/model"
@@ -22,6 +23,8 @@ func (l *loader) readInstances() {
 	switch {
 	case !l.HasGraph && hasDir:
 		l.report(diag.Problem{Code: diag.COGraphCouldNotBeBuilt, Place: l.descriptorStart()})
+	case entry == "" && l.HasGraph && l.labInstances() != nil:
+		l.buildInstances(l.readLanguage(instancesLanguage, instancesDir, l.labInstances()...))
 	case entry == "" || !l.HasGraph:
 	case !hasDir:
 		p := l.missingEntryProblem(diag.XInstancesDirMissing, KeyInstanceEntry, "")
@@ -36,8 +39,19 @@ func (l *loader) readInstances() {
 			l.report(p)
 			return
 		}
-		l.buildInstances(l.readLanguage(instancesLanguage, instancesDir, entry))
+
+		entries := append([]string{entry}, l.labInstances()...)
+		l.buildInstances(l.readLanguage(instancesLanguage, instancesDir, entries...))
 	}
+}
+
+// labInstances returns the location of model.LabInstancesFile in the folder of the instances, or nil if there is no
+// such file.
+func (l *loader) labInstances() []string {
+	if !l.folder.exists(l.folder.path(model.LabInstancesFile)) {
+		return nil
+	}
+	return []string{strings.TrimPrefix(model.LabInstancesFile, instancesDir+"/")}
 }
 
 // descriptorStart returns the place of line 1 of the descriptor, if there is a descriptor.

@@ -41,9 +41,13 @@ type languageFiles struct {
 
 // readLanguage reads the entry file and its imports, transitively, each file once (DSL-73). Locations are relative to
 // root. Two spellings of one path are the same file (DEV-38).
-func (l *loader) readLanguage(lang language, root, entry string) languageFiles {
+func (l *loader) readLanguage(lang language, root string, entries ...string) languageFiles {
+	var todo []importLine
+	for _, entry := range entries {
+		todo = append(todo, importLine{location: entry})
+	}
+
 	var r languageFiles
-	todo := []importLine{{location: entry}}
 	seen := map[string]bool{}
 	var guesses Guesses
 	for len(todo) > 0 {

@@ -97,6 +97,8 @@ var ErrInterrupted = i18n.Errorf("the build was interrupted; nothing was changed
 // Run builds or pulls the images of the components that have an instance, and returns their lock. An application
 // without images needs no engine, and its lock contains only the variables of components with a source folder.
 func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
+	q.Template = q.Template.ForEnvironment(q.Environment)
+
 	p, err := loadProject(q)
 	if err != nil {
 		return template.Lock{}, err

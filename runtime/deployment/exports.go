@@ -45,7 +45,7 @@ func applyEnvironment(t *template.Template, dir, environmentName string) (*templ
 		}
 	}
 
-	t = t.WithVariables(changes.Variables)
+	t = t.ForEnvironment(environmentName).WithVariables(changes.Variables)
 
 	if environmentName == "" {
 		return t, nil
