@@ -263,7 +263,7 @@ func (p *planner) makePlan(
 	granted := p.grantedSecretsWith(p.plannedSettingsDir())
 	c.Uses = slices.Concat(
 		hostUses(p.capabilities.HostUser, t, p.source, granted),
-		secrets.Uses(stored, granted...),
+		p.secretUses(stored, granted),
 		p.gatedPreferenceUses(p.source),
 		sources.Uses(p.source, t.GitSources),
 	)

@@ -12,6 +12,8 @@ type planner struct {
 	provider     platform.Provider
 	capabilities platform.Capabilities
 	releases     *release.Store
+	// sharedSecret is Options.Secret.
+	sharedSecret platform.Secrets
 
 	// source is the folder with the files to plan for: a draft, or else Record.Source.
 	source string

@@ -143,11 +143,12 @@ func newPreviewPlanner(h Handle, o Options, w release.Wanted) *planner {
 	h.programs = o.Programs()
 
 	return &planner{
-		Handle:     h,
-		releases:   h.ReleaseStore(),
-		source:     cmp.Or(o.Draft, h.Source),
-		pushing:    w.BringsSettings(),
-		unadmitted: o.Unadmitted,
+		Handle:       h,
+		releases:     h.ReleaseStore(),
+		source:       cmp.Or(o.Draft, h.Source),
+		pushing:      w.BringsSettings(),
+		unadmitted:   o.Unadmitted,
+		sharedSecret: o.Secret,
 	}
 }
 

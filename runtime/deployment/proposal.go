@@ -41,6 +41,7 @@ func (s *Running) newPlanner(w release.Wanted) *planner {
 		source:       cmp.Or(s.draft, s.Source),
 		pushing:      w.BringsSettings() || s.draft != "",
 		unadmitted:   s.unadmitted,
+		sharedSecret: s.opt.Secret,
 	}
 }
 

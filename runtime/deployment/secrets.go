@@ -132,11 +132,27 @@ func (f Record) resolveSecrets(properties map[string]string) (map[string]string,
 }
 
 // missingSecrets returns the names for which no secret is set.
-func (f Record) missingSecrets(names []string) []string {
+func (p *planner) missingSecrets(names []string) []string {
+	shared := p.sharedSecret
+	if shared == nil {
+		shared = platform.OwnSecret
+	}
+
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		_, err := f.machineSecretReader(platform.OwnSecret)(name)
+		_, err := p.machineSecretReader(shared)(name)
 		return !errors.Is(err, secret.ErrNone) // Applying the plan reports other errors.
 	})
+}
+
+// secretUses returns the permissions that the uses of stored secrets need. A secret that does not exist needs none: the
+// plan reports it as missing, and cannot be applied until it is stored. If it is then stored for the whole account
+// rather than for the application, the next plan asks for permission.
+func (p *planner) secretUses(stored []model.SecretUse, granted []string) []trust.Use {
+	var names []string
+	for _, u := range stored {
+		names = appendNew(names, []string{u.Ref.Name})
+	}
+	return secrets.Uses(stored, slices.Concat(granted, p.missingSecrets(names))...)
 }
 
 // grantedSecrets returns the application's own secrets that its model may use without permission. Secrets that the

@@ -319,10 +319,14 @@ func TestStoredSecretInAValue(t *testing.T) {
 		store := s.withStore()
 		s.Open()
 
+		// A secret that does not exist is only reported as missing.
 		plan := s.plan(forward)
-		wantedState(t, s.planLines(), `\A! read your secret db  password, /db/shop\n[^!]`)
+		wantNot(t, s.planLines(), "read your secret")
 		wantError(t, s.CheckNeeds(plan), "roboconf secret set db$")
+
 		s.Must(store.Set("db", password))
+		plan = s.plan(forward)
+		wantedState(t, s.planLines(), `\A! read your secret db  password, /db/shop\n[^!]`)
 		if _, needed := errors.AsType[*trust.Needed](s.update(forward).err); !needed || len(s.Infra.Machines()) > 0 {
 			t.Fatalf("without trust, there are %d machines", len(s.Infra.Machines()))
 		}
@@ -379,6 +383,7 @@ func TestTrustInTheSecretOfAnEnvironment(t *testing.T) {
 			t.Fatalf("the uses are %v: %v", uses, err)
 		}
 
+		s.Must(s.withStore().Set("db", "hunter2"))
 		s.Open()
 		plan := s.plan(forward)
 		for _, wanted := range [][]trust.Use{uses[1:], {}} {
