@@ -19,18 +19,36 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
+// testsDir is the folder of a package with the files for roboconf packages test.
+const testsDir = "tests/"
+
 // Package is a package that was read and found safe to copy into an application.
 type Package struct {
 	packages.Manifest
-	// Source, Commit and Sum are the values that the lock file records for the package.
-	Source, Commit, Sum string
+	// Source and Commit are the values that the lock file records for the package.
+	Source, Commit string
+	// Sum is the checksum of all files, and installedSum that of InstalledFiles.
+	Sum, installedSum string
 	// Files holds the regular files of the package. Hidden files are left out.
 	Files fstest.MapFS
 }
 
 // Locked returns the line of the package in the lock file.
 func (p *Package) Locked() packages.Locked {
-	return packages.Locked{Name: p.Name, Version: p.Version, Source: p.Source, Commit: p.Commit, Sum: p.Sum}
+	return packages.Locked{Name: p.Name, Version: p.Version, Source: p.Source, Commit: p.Commit, Sum: p.installedSum}
+}
+
+// HasContentOf reports whether the package has the checksum in a line of the lock file. Earlier versions installed the
+// tests too, so that checksum is accepted as well.
+func (p *Package) HasContentOf(l packages.Locked) bool {
+	return l.Sum == p.installedSum || l.Sum == p.Sum
+}
+
+// InstalledFiles returns the files that are copied into an application, which are all but the tests.
+func (p *Package) InstalledFiles() fstest.MapFS {
+	files := maps.Clone(p.Files)
+	maps.DeleteFunc(files, func(name string, _ *fstest.MapFile) bool { return strings.HasPrefix(name, testsDir) })
+	return files
 }
 
 // Text returns the text of a file of the package, or "" if the file does not exist.
@@ -66,6 +84,11 @@ func Read(fsys fs.FS) (*Package, error) {
 	}
 
 	p.Sum, err = packages.Sum(files, ".")
+	if err != nil {
+		return nil, err
+	}
+
+	p.installedSum, err = packages.Sum(p.InstalledFiles(), ".")
 	return p, err
 }
 
@@ -150,7 +173,7 @@ func (p *Package) checkFile(name string) error {
 	}
 
 	settings := path.Base(name) == load.RecipeFile || strings.HasPrefix(name, "installers/")
-	if settings && !strings.HasPrefix(name, "tests/") {
+	if settings && !strings.HasPrefix(name, testsDir) {
 		if e, ok := properties.Parse(text).Find(load.KeySource); ok {
 			return i18n.Errorf("%s has source = %s, a path that leaves the package", name, e.Value)
 		}

@@ -146,7 +146,7 @@ func (d *Draft) Restore(ctx context.Context, name string) error {
 			"roboconf packages upgrade %[2]s", l.Source, name, p.Version, l.Version, dir)
 	}
 
-	if p.Sum != l.Sum {
+	if !p.HasContentOf(l) {
 		return d.install(ctx, p) // install returns the error about the changed checksum
 	}
 

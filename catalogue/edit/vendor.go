@@ -28,7 +28,7 @@ func (d *Draft) setLock(lock packages.Lock) {
 
 	// See gitattributes(5).
 	d.createIfMissing(attributes,
-		"# Git must not change line ends here, because packages.lock has checksums.\n* -text\n")
+		"# Git must not change line ends here, because packages.lock has checksums.\n* -text linguist-generated\n")
 	d.setText(packages.LockFile, lock.String())
 }
 
@@ -88,7 +88,7 @@ func (d *Draft) install(ctx context.Context, p *catalogue.Package) error {
 	dir := path.Join(packages.Dir, p.Name)
 	there := d.files.exists(path.Join(dir, packages.ManifestFile))
 	switch {
-	case locked && l.Version == p.Version && l.Sum != p.Sum:
+	case locked && l.Version == p.Version && !p.HasContentOf(l):
 		return i18n.Errorf("%s %s from %s has other content than the one in %s, from %s: a version must never change; "+
 			"its author has to give it a new number", p.Name, p.Version, p.Source, packages.LockFile, l.Source)
 	case locked && l.Version == p.Version && there:
@@ -119,7 +119,7 @@ func (d *Draft) install(ctx context.Context, p *catalogue.Package) error {
 func (d *Draft) copyPackage(p *catalogue.Package) {
 	dir := path.Join(packages.Dir, p.Name)
 	d.files.removeAll(dir)
-	for name, f := range p.Files { // any order: each has its own name
+	for name, f := range p.InstalledFiles() { // any order: each has its own name
 		d.files.write(path.Join(dir, name), f.Data, f.Mode)
 	}
 

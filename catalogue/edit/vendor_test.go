@@ -5,9 +5,11 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/roboconf/workbench/catalogue"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/packages"
 )
 
 func TestTheHighestMinimumWins(t *testing.T) {
@@ -101,4 +103,30 @@ func TestAnEditWarnsAndBlocksTheUpgrade(t *testing.T) {
 	}
 	p.change(func(d *Draft) error { return d.Restore(t.Context(), "search") })
 	p.has("packages/search/graph/Search/templates/search.conf", "one")
+}
+
+func TestTheTestsOfAPackageAreNotCopied(t *testing.T) {
+	p := newProject(t)
+	ref := p.publish("a", "a", "1.0.0", "", "tests/notes.txt", "for the author")
+	p.change(p.add(ref))
+	p.has("packages/.gitattributes", "linguist-generated")
+	if _, err := os.Stat(filepath.Join(p.dir, "packages/a/tests")); err == nil {
+		t.Error("the tests were copied")
+	}
+
+	// Earlier versions copied the tests, and locked the checksum of all files.
+	whole, err := catalogue.Fetch(t.Context(), ref, p.dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	locked := whole.Locked()
+	locked.Sum = whole.Sum
+	p.write("packages/a/tests/notes.txt", "for the author", packages.LockFile, packages.Lock{locked}.String())
+
+	p.change(p.upgrade())
+	p.write("packages/a/README.md", "edited")
+	p.change(func(d *Draft) error { return d.Restore(t.Context(), "a") })
+	if _, found := check.Dir(os.DirFS(p.dir), load.Options{}); len(found) > 0 {
+		t.Errorf("the findings are %v", found)
+	}
 }
