@@ -128,8 +128,7 @@ func (b baseline) detectProgram(
 
 	p.Description, err = detect.Describe(all.Languages(), p.Project)
 	if _, unknown := errors.AsType[*detect.NoStartError](err); unknown {
-		err = i18n.Errorf("%w; name the command with: roboconf init --start COMMAND, or in a Procfile as web: COMMAND",
-			err)
+		err = i18n.Errorf("%w; add a Procfile with the line web: COMMAND, or run: roboconf init --start COMMAND", err)
 	}
 
 	return p, err
@@ -181,6 +180,7 @@ func noProgramError(root string) error {
 		}
 	}
 
-	return i18n.Errorf("%s has no program: no Compose file, Dockerfile or Procfile, and no manifest of %s that git sees; %s",
+	return i18n.Errorf("found nothing to run in %s: no Compose file, Dockerfile or Procfile, and no %s project "+
+		"(files that git ignores do not count); %s",
 		folder, strings.Join(languages, ", "), advice)
 }

@@ -76,12 +76,12 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 	if info, err := os.Stat(root); err != nil {
 		return nil, i18n.Errorf("open %s: %w", root, errors.Unwrap(err))
 	} else if !info.IsDir() {
-		return nil, i18n.Errorf("open %s: it is a file; name the folder of the project, and the file with --from", root)
+		return nil, i18n.Errorf("%s is a file; give the project folder as the argument, and the file with --from", root)
 	}
 
 	if _, err := os.Stat(filepath.Join(root, "descriptor", "application.properties")); err == nil {
-		return nil, i18n.Errorf("%s is an application already; to convert a Compose file into another one: "+
-			"roboconf new NAME --from-compose FILE", root)
+		return nil, i18n.Errorf("%s is already a Roboconf application; to create another one from a Compose file, "+
+			"run: roboconf new NAME --from-compose FILE", root)
 	}
 
 	p := &Plan{Model: filepath.Join(root, workspace.ModelFolder), root: root, options: o}
@@ -92,7 +92,7 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 	case p.New:
 		// There is no baseline to read yet.
 	case listErr != nil || errors.Is(err, fs.ErrNotExist):
-		return nil, i18n.Errorf("%s exists, and init did not write it; move it away first", p.Model)
+		return nil, i18n.Errorf("%s already exists and was not created by init; rename or remove it first", p.Model)
 	case err != nil:
 		return nil, err
 	}
@@ -149,15 +149,15 @@ func (o InitOptions) checkApplied(app *compose.Application) error {
 
 	switch {
 	case balancerIgnored && !isProgram:
-		return i18n.Errorf("--balancer is not for the services of %s", app.Sources[0])
+		return i18n.Errorf("--balancer does not apply to the services in %s", app.Sources[0])
 	case balancerIgnored:
-		return i18n.Errorf("--balancer is for a program with one HTTP port, and %s describes none", app.Sources[0])
+		return i18n.Errorf("--balancer needs a program with one HTTP port, but %s has none", app.Sources[0])
 	case o.Port != 0 && !isProgram:
-		return i18n.Errorf("--port is for a program; %s names its ports itself", app.Sources[0])
+		return i18n.Errorf("--port does not apply to a Compose file; set the ports in %s", app.Sources[0])
 	case len(o.Needs) > 0 && !isProgram:
-		return i18n.Errorf("--needs is for a program; %s names its services itself", app.Sources[0])
+		return i18n.Errorf("--needs does not apply to a Compose file; add the services to %s", app.Sources[0])
 	case hasDockerfileOptions && app.Language == "":
-		return i18n.Errorf("--start, --app and --keep are for a generated Dockerfile, and the project has %s",
+		return i18n.Errorf("--start, --app and --keep only apply to a generated Dockerfile, but the project has %s",
 			app.Sources[0])
 	}
 
@@ -191,8 +191,8 @@ func (p *Plan) planPackages(old baseline, chosen []detect.Service) {
 		})
 		if !isNeeded && p.hasPackage(s) {
 			p.Warnings = append(p.Warnings,
-				i18n.Textf("%s stays with its data, though the program no longer gets it; "+
-					"to remove it: roboconf packages remove %[1]s", s))
+				i18n.Textf("%s stays with its data, although the program no longer uses it; "+
+					"to remove it, run: roboconf packages remove %[1]s", s))
 		}
 	}
 }

@@ -34,12 +34,14 @@ func Summary(app *compose.Application) []i18n.Text {
 		}
 
 		switch {
+		case s.Disabled:
+			details = []i18n.Text{i18n.Textf("only with --profile %s", s.Profiles[0])}
 		case s.Copies == 0:
-			details = []i18n.Text{"no instance"}
+			details = []i18n.Text{"not started"}
 		case s.Job:
 			details = append([]i18n.Text{"job"}, details...)
 		case s.Copies > 1:
-			details = append([]i18n.Text{i18n.Textf("%d copies", s.Copies)}, details...)
+			details = append([]i18n.Text{i18n.Textf("%d replicas", s.Copies)}, details...)
 		}
 
 		fmt.Fprintf(w, "  %s\t%s\t\n", s.Name, strings.ReplaceAll(from, "\n", " "))
@@ -64,17 +66,9 @@ func Summary(app *compose.Application) []i18n.Text {
 		lines = append(lines, i18n.Join("", cells, lastColumn[n]))
 	}
 
-	if app.StopsFirst {
-		lines = append(lines,
-			i18n.Textf("%s answers 503 during a change, because a program with volumes gets no copy", app.Balancer))
-	} else if app.Balancer != compose.NoBalancer {
-		lines = append(lines,
-			i18n.Textf("%s keeps the port open during a change (to do without: --balancer none)", app.Balancer))
-	}
-
-	lines = append(lines, bindingLines(app)...)
+	lines = append(lines, supportLines(app)...)
 	if len(app.Data) > 0 {
-		lines = append(lines, i18n.Textf("kept in volumes: %s", strings.Join(app.Data, ", ")))
+		lines = append(lines, i18n.Textf("Kept in volumes: %s", strings.Join(app.Data, ", ")))
 	}
 
 	var mounts []string
@@ -85,7 +79,7 @@ func Summary(app *compose.Application) []i18n.Text {
 	}
 
 	if mounts != nil {
-		lines = append(append(lines, "mounts:"), i18n.RawAll(mounts)...)
+		lines = append(append(lines, "Mounted from this computer:"), i18n.RawAll(mounts)...)
 	}
 
 	return append(lines, Findings(app)...)
@@ -113,15 +107,20 @@ func truncateCommand(command string) string {
 	return command
 }
 
-// bindingLines returns the lines that list the services of the program, with the reason and the variables for each
-// service.
-func bindingLines(app *compose.Application) (lines []i18n.Text) {
-	title := i18n.Text("services:")
+// supportLines returns the lines that list the load balancer and the servers of the program, with the reason and the
+// variables for each server.
+func supportLines(app *compose.Application) (lines []i18n.Text) {
+	if app.StopsFirst {
+		lines = append(lines, i18n.Textf(
+			"  %s, a load balancer; it answers 503 during an update, because the program has volumes", app.Balancer))
+	} else if app.Balancer != compose.NoBalancer {
+		lines = append(lines, i18n.Textf("  %s, a load balancer for updates without downtime", app.Balancer))
+	}
+
 	for _, b := range app.Bindings {
 		line := i18n.Raw("  " + cmp.Or(b.Server, string(b.Service)))
 		if b.Driver != "" {
 			line = i18n.Textf("%s, for %s in %s", line, b.Driver, b.At.File)
-			title = "services (to choose others, or none: --needs):"
 		}
 		lines = append(lines, i18n.Textf("%s: %s", line, strings.Join(slices.Concat(b.Variables, b.Addresses), ", ")))
 	}
@@ -130,7 +129,7 @@ func bindingLines(app *compose.Application) (lines []i18n.Text) {
 		return nil
 	}
 
-	return append([]i18n.Text{title}, lines...)
+	return append([]i18n.Text{"Supporting services (change them with --needs or --balancer):"}, lines...)
 }
 
 // maxNamedServices is the maximum number of services that one finding names.
@@ -150,7 +149,8 @@ func findingLines(notes []compose.Note) (lines []i18n.Text) {
 	for _, n := range notes {
 		index := slices.IndexFunc(findings, func(f finding) bool { return f.Key == n.Key && f.Text == n.Text })
 
-		if n.Fate == compose.Kept || n.Fate == compose.Idle {
+		// The row of a service says that it needs a profile.
+		if n.Fate == compose.Kept || n.Fate == compose.Idle || n.Key == "profiles" {
 			continue
 		}
 
@@ -191,6 +191,10 @@ func readmeText(app *compose.Application) i18n.Text {
 // Report returns the summary of the conversion, followed by the diff and the conflicts for an existing model.
 func (p *Plan) Report() []i18n.Text {
 	lines := Summary(p.App)
+	if profiles := union(p.baseline.Profiles, p.baseline.Inputs.Profiles); len(profiles) > 0 {
+		lines = append(lines, i18n.Textf("Profiles enabled in every environment: %s", strings.Join(profiles, ", ")))
+	}
+
 	for _, c := range p.Changes {
 		name := workspace.ModelFolder + "/" + c.Name
 		unified := strings.ReplaceAll(text.Unified(c.Before, c.After), "\r", "")
@@ -215,14 +219,22 @@ func (p *Plan) Outcome(applied bool) i18n.Text {
 	model := p.Model + string(filepath.Separator)
 	switch {
 	case p.New && applied:
-		return i18n.Textf("created %s", model)
+		return i18n.Textf("Created %s", model)
 	case p.New:
-		return i18n.Textf("would create %s", model)
+		return i18n.Textf("Would create %s", model)
 	case !p.Changed():
-		return i18n.Textf("nothing to change in %s", model)
+		return i18n.Textf("%s is up to date", model)
 	case applied:
-		return i18n.Textf("updated %s", model)
+		return i18n.Textf("Updated %s", model)
 	}
 
-	return i18n.Textf("would update %s", model)
+	return i18n.Textf("Would update %s", model)
+}
+
+// CommitAdvice says which files of a new model belong in version control.
+func (p *Plan) CommitAdvice() i18n.Text {
+	if isFile(filepath.Join(p.root, ".env")) {
+		return "Commit the whole folder, including its hidden files. Keep .env out of git."
+	}
+	return "Commit the whole folder, including its hidden files."
 }

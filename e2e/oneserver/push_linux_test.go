@@ -57,7 +57,7 @@ func newProject(t *testing.T, login []string) project {
 
 	p.write("Dockerfile", dockerfile)
 	p.write("index.html", "one")
-	p.run("created", "init")
+	p.run("Created", "init")
 
 	return p
 }

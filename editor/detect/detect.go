@@ -113,7 +113,7 @@ func (e *NoStartError) Error() string { return e.Words().String() }
 
 // Words returns the text of the error.
 func (e *NoStartError) Words() i18n.Text {
-	return i18n.Textf("%s makes this a %s project, but nothing says how it starts", e.Manifest, e.Language)
+	return i18n.Textf("found a %s project (%s), but not the command that starts it", e.Language, e.Manifest)
 }
 
 // Describe returns the description of a project, made by the first language that matches it.

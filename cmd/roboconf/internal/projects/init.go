@@ -30,13 +30,13 @@ type initOptions struct {
 	dryRun bool
 }
 
-const initLong = `Reads the Compose file of a project, or else its Dockerfile, and writes the model into roboconf/. Without
-either, it recognises Python, Node, Go, Java, Ruby, PHP or static pages, and writes a Dockerfile there too. No other file
-changes. The lines of a Procfile name the processes, and the drivers among the dependencies propose databases, caches and
-queues. What was assumed or cannot be honoured is listed with its line. Values of .env and of the shell are not copied:
-they are read when a plan is made.
-
-Run it again after these files changed. It shows the difference, keeps your edits of the model, and remembers its flags.`
+const initLong = "Prepares your project for Roboconf. It reads your Compose file or Dockerfile, and writes a " +
+	"model of your services into the folder roboconf/. Commit that folder. Your own files are not changed.\n\n" +
+	"If the project has neither, init detects Python, Node, Go, Java, Ruby, PHP or a static site, and generates a " +
+	"Dockerfile. Each line of a Procfile becomes a service, and a database, cache or queue is added for each driver " +
+	"in your dependencies. Anything that is not supported is listed with its file and line.\n\n" +
+	"You only need to run init once: up and deploy pick up later changes to your files, and keep your edits of the " +
+	"model. Run it again to change one of its options, which are remembered until --reset."
 
 // InitCommand returns roboconf init.
 func InitCommand(s cli.Streams) *cobra.Command {
@@ -55,7 +55,7 @@ func InitCommand(s cli.Streams) *cobra.Command {
 
 			for _, flag := range []string{"start", "app", "balancer"} {
 				if cmd.Flags().Changed(flag) && strings.TrimSpace(cmd.Flag(flag).Value.String()) == "" {
-					return i18n.Errorf("--%s is empty; to forget an earlier one, use --reset", flag)
+					return i18n.Errorf("--%s cannot be empty; to clear the saved value, use --reset", flag)
 				}
 			}
 
@@ -64,20 +64,22 @@ func InitCommand(s cli.Streams) *cobra.Command {
 	}
 
 	f := cmd.Flags()
-	f.StringArrayVar(&o.From, "from", nil,
-		"the Dockerfile, a manifest such as package.json, or Compose files, which are merged in order")
+	f.StringArrayVarP(&o.From, "from", "f", nil,
+		"file to read: a Compose file (repeat to merge several), a Dockerfile, or a manifest such as package.json")
+	f.StringArrayVar(&o.Profiles, "profile", nil, "Compose profile to enable in every environment")
+	f.StringArrayVar(&o.EnvFiles, "env-file", nil, "file of variables to read instead of .env")
 	f.StringSliceVar(&o.Needs, "needs", nil,
-		"services in place of those proposed: postgresql, mariadb, mongodb, redis, memcached, rabbitmq, none")
-	f.StringVar(&o.Start, "start", "", "without a Dockerfile: the command that serves HTTP on $PORT")
-	f.StringVar(&o.App, "app", "", "without a Dockerfile: the one to run of several programs")
-	f.StringArrayVar(&o.Keep, "keep", nil, "without a Dockerfile: a file or folder in which the program keeps data")
-	f.StringVar(&o.Balancer, "balancer",
-		"", "what keeps the port of the web process open during a change: haproxy, nginx, none")
-	cli.CompleteWords(cmd, "balancer", "haproxy", "nginx", "none")
-	f.BoolVar(&o.Reset, "reset", false, "forget the flags of earlier runs")
-	f.Uint16Var(&o.Port, "port", 0, "the port on which the program listens")
-	cli.CompleteWords(cmd, "needs", "postgresql", "mariadb", "mongodb", "redis", "memcached", "rabbitmq", "none")
+		"services to add instead of the detected ones: postgresql, mariadb, mongodb, redis, memcached, rabbitmq, none")
+	f.StringVar(&o.Start, "start", "", "command that serves HTTP on $PORT (without a Dockerfile)")
+	f.StringVar(&o.App, "app", "", "program to run if the project has several (without a Dockerfile)")
+	f.StringArrayVar(&o.Keep, "keep", nil, "file or folder to keep in a volume (without a Dockerfile)")
+	f.StringVar(&o.Balancer, "balancer", "", "load balancer for updates without downtime: haproxy, nginx, none")
+	f.BoolVar(&o.Reset, "reset", false, "clear the options saved by earlier runs")
+	f.Uint16Var(&o.Port, "port", 0, "port that the program listens on")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be written, and change nothing")
+
+	cli.CompleteWords(cmd, "balancer", "haproxy", "nginx", "none")
+	cli.CompleteWords(cmd, "needs", "postgresql", "mariadb", "mongodb", "redis", "memcached", "rabbitmq", "none")
 
 	return cmd
 }
@@ -108,12 +110,12 @@ func (o initOptions) run(ctx context.Context, s cli.Streams, root string) error 
 		return err
 	}
 
-	next := "roboconf up"
+	up := "roboconf up"
 	if filepath.Clean(root) != projectFolder(nil) {
-		next += " " + shellword.File(root)
+		up += " -C " + shellword.File(root)
 	}
 
-	_, err := fmt.Fprintln(s.Cleaned().Out, s.Text("next: %s", next))
+	_, err := fmt.Fprintln(s.Cleaned().Out, s.Text("Next: %s -d, or %[1]s --watch to apply each save", up))
 	return err
 }
 
@@ -130,7 +132,12 @@ func (o initOptions) writeModel(ctx context.Context, s cli.Streams, root string)
 		}
 	}
 
-	_, err = fmt.Fprintln(s.Cleaned().Out, strings.Join(s.Texts(append(p.Report(), p.Outcome(!o.dryRun))...), "\n"))
+	lines := append(p.Report(), p.Outcome(!o.dryRun))
+	if p.New && !o.dryRun {
+		lines = append(lines, p.CommitAdvice())
+	}
+
+	_, err = fmt.Fprintln(s.Cleaned().Out, strings.Join(s.Texts(lines...), "\n"))
 	return err
 }
 

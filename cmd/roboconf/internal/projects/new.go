@@ -26,11 +26,12 @@ func NewCommand(s cli.Streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "new NAME [--empty | --from SAMPLE | --from-compose FILE]",
 		Short: "Create an application",
-		Long: "Creates the folder NAME with a complete application: one server on one machine, a copy of a sample, or a\n" +
-			"converted Compose file, as roboconf init converts it. What could not be converted is listed, here and in the\n" +
-			"README of the application. The application is named after the folder.\n" +
-			"In the folder of a project, it does what roboconf init does. If that has a Procfile, but no Compose\n" +
-			"file and no Dockerfile, it adds an empty model beside your files, for roboconf add app.",
+		Long: "Creates a new application in the folder NAME, and names it after that folder. By default it contains " +
+			"a small web server. Use --from to copy another sample, --empty to start with no services, or " +
+			"--from-compose to convert a Compose file once. Anything that could not be converted is listed here and " +
+			"in the README.\n\n" +
+			"For an existing project, use roboconf init. If NAME is such a project, new does the same as init; with " +
+			"only a Procfile, it creates an empty model for roboconf add app.",
 		Example: "  roboconf new shop\n  roboconf new .\n  roboconf new shop --from lamp\n  roboconf new shop --from-compose compose.yaml",
 		Args:    cli.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -48,10 +49,10 @@ func NewCommand(s cli.Streams) *cobra.Command {
 		},
 	}
 
-	cmd.Flags().StringVar(&o.from, "from", scaffold.DefaultSample, "the sample to copy")
+	cmd.Flags().StringVar(&o.from, "from", scaffold.DefaultSample, "sample to copy")
 	cmd.Flags().StringArrayVar(&o.compose, "from-compose",
-		nil, "Compose file to convert, or - for the standard input; several files are merged in order")
-	cmd.Flags().BoolVar(&o.empty, "empty", false, "create no software, for roboconf add; the folder may exist")
+		nil, "Compose file to convert, or - for standard input (repeat to merge several)")
+	cmd.Flags().BoolVar(&o.empty, "empty", false, "start with no services; the folder may already exist")
 	cmd.MarkFlagsMutuallyExclusive("from", "from-compose", "empty")
 
 	var names []string
@@ -85,7 +86,7 @@ func (o newOptions) createFromSample(s cli.Streams, dir string) error {
 	if err := TranslateCreated(s, dir, scaffold.CreateFromSample(dir, o.from)); err != nil {
 		return err
 	}
-	s.Notify("created %s; open it with: roboconf %s", dir, shellword.File(dir))
+	s.Notify("Created %s. Open it with: roboconf %s", dir, shellword.File(dir))
 	return nil
 }
 
@@ -103,6 +104,6 @@ func createEmpty(s cli.Streams, dir string) error {
 		next = "cd " + shellword.File(dir) + " && " + next
 	}
 
-	s.Notify("created an empty application in %s; add to it, as with: %s", dir, next)
+	s.Notify("Created an empty application in %s. Add a service, for example with: %s", dir, next)
 	return nil
 }

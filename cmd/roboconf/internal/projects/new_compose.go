@@ -33,7 +33,7 @@ func (o newOptions) createFromCompose(ctx context.Context, s cli.Streams, dir st
 		s.Notify("%s", line)
 	}
 
-	s.Notify("created %s; open it with: roboconf %s", dir, shellword.File(dir))
+	s.Notify("Created %s. Open it with: roboconf %s", dir, shellword.File(dir))
 	return nil
 }
 
