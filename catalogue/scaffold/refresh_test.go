@@ -46,10 +46,15 @@ type project struct {
 
 func initProject(t *testing.T, content files, o InitOptions) project {
 	t.Helper()
-	p := project{t, filepath.Join(t.TempDir(), "shop")}
+	p := project{t, filepath.Join(realTempDir(t), "shop")}
 	p.write(content)
 	p.init(o)
 	return p
+}
+
+func realTempDir(t *testing.T) string {
+	dir, _ := filepath.EvalSymlinks(t.TempDir())
+	return dir
 }
 
 func (p project) init(o InitOptions) {
@@ -376,6 +381,10 @@ func TestModelsOfReleasedVersions(t *testing.T) {
 func TestRefreshFollowsAProcfile(t *testing.T) {
 	p := initProject(t, files{"requirements.txt": "flask\n", "Procfile": "web: gunicorn app:app\n"}, InitOptions{})
 
+	p.write(files{"app.py": "import flask\n"})
+	p.wantIn(SourceFiles(p.root), filepath.Join(p.root, "Procfile"))
+	p.wantNotIn(SourceFiles(p.root), "app.py")
+
 	p.write(files{"Procfile": "web: gunicorn app:app\nworker: python work.py\n"})
 	if got := p.refresh(forLab); !slices.Equal(got.Changed, []string{"Procfile"}) {
 		t.Errorf("got %+v", got)
@@ -394,7 +403,7 @@ func TestRefreshFollowsAProcfile(t *testing.T) {
 }
 
 func TestRefreshFollowsAnAddedApp(t *testing.T) {
-	p := project{t, filepath.Join(t.TempDir(), "shop")}
+	p := project{t, filepath.Join(realTempDir(t), "shop")}
 	if err := CreateEmpty(p.root); err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 
@@ -13,11 +14,16 @@ import (
 	"github.com/roboconf/workbench/editor/workspace"
 )
 
-// SourceFiles returns the sorted absolute paths of the files whose change calls for a Refresh of the model in modelDir.
-// Some of them may not exist yet. The list itself may change with each Refresh. It is empty for a model that was
-// written by hand, and does not include RefreshOptions.EnvFiles.
+// SourceFiles returns the sorted absolute paths of the files that describe the project of the model in modelDir, such
+// as its Compose files, .env and Procfile. Some of them may not exist yet, and the list may change with each Refresh.
+// It is empty for a model that was written by hand.
+//
+// It leaves out RefreshOptions.EnvFiles, and the code of a program, although an edit of the code may affect the model.
 func SourceFiles(modelDir string) (files []string) {
 	model, err := filepath.Abs(workspace.ModelOf(modelDir))
+	if err == nil {
+		model, err = filepath.EvalSymlinks(model) // the routes of a build have real paths too
+	}
 	if err != nil {
 		return nil
 	}
@@ -29,10 +35,21 @@ func SourceFiles(modelDir string) (files []string) {
 
 	root := workspace.RootOf(model)
 	if b, err := readBaseline(model); err == nil && root != "" {
-		files = append(files, b.readFiles(root)...)
+		files = append(files, b.descriptionFiles(root)...)
 	}
 
 	return union(files)
+}
+
+// descriptionFiles returns the files that the conversion reads, without the code of the program.
+func (b baseline) descriptionFiles(root string) []string {
+	files := slices.DeleteFunc(b.readFiles(root), func(file string) bool {
+		name := filepath.Base(file)
+		isListed := func(listed string) bool { return path.Base(listed) == name }
+		return !compose.IsYAML(name) && !compose.IsDockerfile(name) && name != ".env" &&
+			!slices.ContainsFunc(slices.Concat(b.From, b.ShellFiles), isListed)
+	})
+	return append(files, edit.ProgramFiles(root)...)
 }
 
 // readFiles returns the files that the conversion of a project reads or looks for, even if it fails.

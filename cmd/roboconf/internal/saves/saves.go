@@ -35,12 +35,16 @@ type Session struct {
 
 	paused, wantsMigration atomic.Bool
 	followsRecipes         atomic.Bool // see FollowsSources
+	sourceFilesAreStale    atomic.Bool
 	watchLock              watchLock
 
 	mu            sync.Mutex
 	tracker       saveTracker
-	routes        []*route.Route
-	builtSave     int // the last save that the images of the routes contain
+	source        Source // may be nil
+	sourceFiles   []string
+	routesOfBuild []*route.Route
+	routes        []*route.Route // routesOfBuild with sourceFiles
+	builtSave     int            // the last save that the images of the routes contain
 	building      bool
 	pending       pendingSaves
 	watchProblems [2]i18n.Text // the last problems that were reported about the watch and about a scan
@@ -156,6 +160,7 @@ func (s *Session) Built(routes []*route.Route) {
 	defer s.mu.Unlock()
 
 	s.building = false
+	s.sourceFilesAreStale.Store(true)
 
 	if routes != nil && s.ctx.Err() == nil {
 		s.setRoutes(routes)
@@ -171,9 +176,10 @@ func (s *Session) Built(routes []*route.Route) {
 
 // setRoutes makes the session follow the sources of routes.
 func (s *Session) setRoutes(routes []*route.Route) {
-	s.routes = routes
+	s.routesOfBuild = routes
+	s.routes = withSourceFiles(routes, s.sourceFiles)
 	s.followsRecipes.Store(slices.ContainsFunc(routes, isRecipe))
-	s.reportWatchProblems(s.tracker.setRoutes(s.ctx, routes))
+	s.reportWatchProblems(s.tracker.setRoutes(s.ctx, s.routes))
 }
 
 // reportWatchProblems tells the user why saves are noticed late or not at all. It does not repeat the previous message.
@@ -246,26 +252,42 @@ func (s *Session) runRounds() {
 		case <-s.savesPending:
 		}
 
-		s.containersMu.Lock()
-
-		if r := s.nextRound(); r != nil {
-			s.copier.playRound(s.ctx, r)
-
-			if s.ctx.Err() == nil && r.IsWorthReporting() {
-				r.Took = time.Since(r.At)
-				s.report(r.Save)
-			}
-
-			if s.copier.inRollout { // a rollout may finish without an event
-				s.copier.isStale.Store(true)
-				if later == nil {
-					later = time.After(rolloutPollInterval)
-				}
+		save, inRollout := s.playNextRound()
+		if inRollout { // a rollout may finish without an event
+			s.copier.isStale.Store(true)
+			if later == nil {
+				later = time.After(rolloutPollInterval)
 			}
 		}
 
-		s.containersMu.Unlock()
+		if save.Rebuild {
+			s.sourceFilesAreStale.Store(true)
+		}
+
+		s.checkSource(save)
+		s.updateSourceFiles()
 	}
+}
+
+// playNextRound plays and reports a round, if the containers may change now. It returns the outcome, and whether a
+// rollout is under way.
+func (s *Session) playNextRound() (save present.Save, inRollout bool) {
+	s.containersMu.Lock()
+	defer s.containersMu.Unlock()
+
+	r := s.nextRound()
+	if r == nil {
+		return present.Save{}, false
+	}
+
+	s.copier.playRound(s.ctx, r)
+
+	if s.ctx.Err() == nil && r.IsWorthReporting() {
+		r.Took = time.Since(r.At)
+		s.report(r.Save)
+	}
+
+	return r.Save, s.copier.inRollout
 }
 
 // rolloutPollInterval is how often a lab is asked whether its rollout has finished.

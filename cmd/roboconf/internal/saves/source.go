@@ -1,0 +1,82 @@
+package saves
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/present"
+	"github.com/roboconf/workbench/runtime/build/route"
+)
+
+// Source is the files that the model of a lab is generated from.
+type Source interface {
+	// Files returns the absolute paths of the files that describe the project, such as its Compose file.
+	Files() []string
+	// IsOutdated reports whether the model lacks a change of the project. That may also follow from an edit of the
+	// code, such as a new variable for a database.
+	IsOutdated(ctx context.Context) bool
+}
+
+// FollowSource makes the session ask for a build and a plan whenever a save changes the source of the model.
+func (s *Session) FollowSource(source Source) {
+	s.mu.Lock()
+	s.source = source
+	s.mu.Unlock()
+
+	s.sourceFilesAreStale.Store(true)
+	s.updateSourceFiles()
+}
+
+func (s *Session) currentSource() Source {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.source
+}
+
+// updateSourceFiles lists the files of the source again if they may have changed, as with a new include.
+func (s *Session) updateSourceFiles() {
+	source := s.currentSource()
+	if source == nil || !s.sourceFilesAreStale.Swap(false) {
+		return
+	}
+
+	files := source.Files()
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if s.ctx.Err() == nil && !slices.Equal(files, s.sourceFiles) {
+		s.sourceFiles = files
+		s.setRoutes(s.routesOfBuild)
+		s.markPending(time.Now(), s.pending.handledSave)
+	}
+}
+
+// checkSource asks for a build if a save that was only copied has also outdated the model. It runs after the programs
+// have restarted, so that it does not delay them.
+func (s *Session) checkSource(save present.Save) {
+	source := s.currentSource()
+	if source == nil || save.Rebuild || len(save.Files) == 0 || s.hasPending() {
+		return
+	}
+
+	if source.IsOutdated(s.ctx) && s.ctx.Err() == nil {
+		s.report(present.Save{Files: save.Files, At: save.At, Rebuild: true})
+	}
+}
+
+// withSourceFiles returns routes in which a change to one of the files needs a build. One route that says so is enough
+// for a round.
+func withSourceFiles(routes []*route.Route, files []string) []*route.Route {
+	if len(files) == 0 {
+		return routes
+	}
+	if len(routes) == 0 {
+		return []*route.Route{{Files: files}}
+	}
+
+	first := *routes[0]
+	first.Files = slices.Concat(first.Files, files)
+	return append([]*route.Route{&first}, routes[1:]...)
+}

@@ -1,0 +1,45 @@
+package saves_test
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// source has a Compose file, and is outdated while the code says so.
+type source struct{ dir string }
+
+func (s source) Files() []string { return []string{filepath.Join(s.dir, "compose.yaml")} }
+
+func (s source) IsOutdated(context.Context) bool {
+	code, _ := os.ReadFile(filepath.Join(s.dir, "app.js"))
+	return string(code) == "reads DB_HOST"
+}
+
+func TestSavedComposeFileIsNoMereRestart(t *testing.T) {
+	l := start(t)
+	l.FollowSource(source{l.dir})
+
+	l.write("compose.yaml", "services:")
+	l.want("rebuild", "")
+}
+
+func TestComposeFileIsFollowedWithoutImages(t *testing.T) {
+	l := start(t)
+	l.FollowSource(source{l.dir})
+	l.Building(nil)
+	l.Built(nil)
+
+	l.write("compose.yaml", "services:")
+	l.want("rebuild", "")
+}
+
+func TestCodeThatChangesTheModelIsCopiedFirst(t *testing.T) {
+	l := start(t)
+	l.FollowSource(source{l.dir})
+
+	l.write("app.js", "reads DB_HOST")
+	l.want("saved app.js: restarted web in 0.00 s", "hold web release")
+	l.want("rebuild", "")
+}
