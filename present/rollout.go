@@ -2,6 +2,7 @@ package present
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -129,8 +130,13 @@ type Command func(verb, arguments string) string
 // RolloutAdvice suggests the commands for a rollout that is at a gate or does not continue automatically, and says if
 // it can no longer be rolled back. For other rollouts it returns "".
 func RolloutAdvice(r status.RolloutStatus, command Command) i18n.Text {
+	return i18n.Join("; ", RolloutOptions(r, command)...)
+}
+
+// RolloutOptions returns the parts of RolloutAdvice, for one line each.
+func RolloutOptions(r status.RolloutStatus, command Command) []i18n.Text {
 	if !r.Open() || (r.State == status.RolloutRunning && r.Stage == "" && r.NoReturn == "" && !r.Returning) {
-		return ""
+		return nil
 	}
 
 	var resume, promote i18n.Text
@@ -149,7 +155,7 @@ func RolloutAdvice(r status.RolloutStatus, command Command) i18n.Text {
 		abort = i18n.Textf(`%s returns without waiting for "at least"`, command("back", "--at-once"))
 	}
 
-	return i18n.Join("; ", resume, promote, abort)
+	return slices.DeleteFunc([]i18n.Text{resume, promote, abort}, func(text i18n.Text) bool { return text == "" })
 }
 
 // PromotionAdvice names the command that passes a gate.

@@ -3,6 +3,7 @@ package present
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -24,7 +25,7 @@ const (
 	ServiceStopping    ServiceState = "stopping"
 	ServiceStopped     ServiceState = "stopped"
 	ServiceNotCreated  ServiceState = "not-created"
-	ServiceDegraded    ServiceState = "degraded"   // some replicas are ready, and others are down
+	ServiceDegraded    ServiceState = "degraded"   // a replica is ready, but another one or a job on it is down
 	ServiceRestarting  ServiceState = "restarting" // it has failed, and is started again automatically
 	ServiceFailed      ServiceState = "failed"
 	ServiceUnreachable ServiceState = "unreachable"
@@ -125,7 +126,7 @@ func Service(s api.Service) ServiceSummary {
 	sum.Name = s.Name
 	sum.Ready, sum.Total, sum.Restarts, sum.Outdated = 0, 0, 0, 0
 	for k, replica := range all {
-		if replica.State.Ready() || !s.Replicas[k].Temporary() {
+		if replica.Ready > 0 || !s.Replicas[k].Temporary() {
 			sum.Total++
 		}
 		if replica.Since.After(sum.Since) {
@@ -152,7 +153,8 @@ func Replica(r api.Replica) ServiceSummary {
 
 	for _, part := range r.Parts {
 		// A part follows its replica, so its state only matters once the replica is ready.
-		if state := instanceState(part); r.Started() && !state.Ready() && state.rank() < sum.State.rank() {
+		state := instanceState(part)
+		if r.Started() && !part.Job && !state.Ready() && state.rank() < sum.State.rank() {
 			sum.State, culprit = state, part
 		}
 	}
@@ -174,7 +176,7 @@ func Replica(r api.Replica) ServiceSummary {
 
 	if sum.State.Ready() {
 		sum.Ready = 1
-		return sum
+		return withFailedJob(sum, r.Parts)
 	}
 
 	sum.Path = culprit.Path
@@ -182,6 +184,23 @@ func Replica(r api.Replica) ServiceSummary {
 		sum.Cause, sum.ExitCode = causeOf(culprit)
 		sum.Output = culprit.Output
 	}
+
+	return sum
+}
+
+// withFailedJob marks a ready replica as degraded if a job on it has failed, such as the backup of a database.
+func withFailedJob(sum ServiceSummary, parts []api.Instance) ServiceSummary {
+	k := slices.IndexFunc(parts, func(part api.Instance) bool { return instanceState(part).Failing() })
+	if k < 0 {
+		return sum
+	}
+
+	job := parts[k]
+	cause, _ := causeOf(job)
+	sum.State = ServiceDegraded
+	sum.Cause = i18n.Textf("its job %s has failed: %s", path.Base(job.Path), cause)
+	sum.Path = job.Path
+	sum.Output = job.Output
 
 	return sum
 }

@@ -76,8 +76,17 @@ func TestServiceSummarizesItsReplicas(t *testing.T) {
 		},
 		{
 			"a part has failed",
-			[]api.Replica{on(running.Instance, failedJob.Instance)},
-			"failed 0/1 0 (exited with code 2) ended with KeyError",
+			[]api.Replica{on(running.Instance, api.Instance{Failure: &api.Failure{Reason: "no role", ExitCode: 2}})},
+			"failed 0/1 0 (exited with code 2) no role",
+		},
+		{
+			"a backup has failed",
+			[]api.Replica{on(running.Instance, api.Instance{
+				Path:    "/db/server/backup",
+				Job:     true,
+				Failure: &api.Failure{Reason: "disk full"},
+			})},
+			"degraded 1/1 0 (degraded) its job backup has failed: disk full",
 		},
 		{
 			"a part has finished",

@@ -27,9 +27,9 @@ func (d *Draft) SetCount(ctx context.Context, name string, count int) error {
 	case err != nil:
 		return err
 	case count < 1:
-		return i18n.Errorf("%s needs at least one copy; delete the service instead", name)
+		return i18n.Errorf("%s needs at least one replica; stop or delete the service instead", name)
 	case count > maxReplicas && count > len(s.Copies):
-		return i18n.Errorf("for more than %d copies, write count: in the instances file", maxReplicas)
+		return i18n.Errorf("for more than %d replicas, write count: in the instances file", maxReplicas)
 	}
 
 	ed := &serviceEditor{Draft: d}
@@ -67,14 +67,14 @@ func (d *Draft) SetCount(ctx context.Context, name string, count int) error {
 func (ed *serviceEditor) checkReplicable(s *services.Service) {
 	switch volumes := ed.writableVolumes(s, s.Copies[0]); {
 	case s.Job:
-		ed.refuse("%s is a job; a second copy would do its work twice", s.Name)
+		ed.refuse("%s is a job, so a second replica would do the same work twice; keep one", s.Name)
 	case s.Copies[0].Machine == "":
 		ed.refuse("%s is on no machine; correct that first", s.Name)
 	case len(s.Copies) > 1:
 	case ed.kindOf(s) != "" && !ed.importsPrefix(s.Component, s.Component):
 		ed.refuse("a second %s would not have the data of the first; keep one, with backups", s.Name)
 	case len(volumes) > 0:
-		ed.caution("%s may keep data in %s: its copies would have different data, or damage those that they share",
+		ed.caution("%s may keep data in %s: its replicas would have different data, or corrupt what they share",
 			s.Name, strings.Join(volumes, ", "))
 	}
 }
@@ -96,7 +96,8 @@ func (ed *serviceEditor) putBehindBalancer(ctx context.Context, s *services.Serv
 
 	if p, err := parsePort(ports[len(ports)-1]); weighs || len(ports) > 1 || err != nil || p.Protocol != "tcp" ||
 		ed.packageOf(s.Component) != nil {
-		ed.refuse("%s publishes %s, which only one copy can have", s.Name, strings.Join(ports, ", "))
+		ed.refuse("%s publishes %s, which only one replica can do; remove the fixed host port, "+
+			"or scale the services behind it", s.Name, strings.Join(ports, ", "))
 		return ""
 	}
 

@@ -66,7 +66,7 @@ func TestServicesFromNothingAndBack(t *testing.T) {
 	p.has(graphFile, "WEB_URL = http://$(ip):$(port)", "facets: app-web")
 	p.has("graph/Shop/recipe.properties", "packages = python3")
 	p.refuses(counts("postgresql", 2), "would not have the data")
-	p.refuses(counts("haproxy", 2), "only one copy")
+	p.refuses(counts("haproxy", 2), "only one replica")
 	p.refuses(serverFor("mariadb", "web"), "disconnect it first")
 	p.refuses(connects("haproxy", "worker"), "no port for HTTP")
 	p.refuses(renames("web", "worker"), "in use")
