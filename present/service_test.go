@@ -40,7 +40,11 @@ func TestServiceSummarizesItsReplicas(t *testing.T) {
 		{"job", []api.Replica{on(api.Instance{State: started, Job: true})}, "finished - 0 (job finished) "},
 		{"failed job", []api.Replica{failedJob}, "failed - 0 (exited with code 2) ended with KeyError"},
 		{"crash loop", []api.Replica{crashed}, "restarting 0/1 3 (exited with code 1) exit 1: KeyError"},
-		{"one of two crashes", []api.Replica{running, crashed}, "degraded 1/2 3 (degraded, 1/2 ready) exit 1: KeyError"},
+		{
+			"one of two crashes",
+			[]api.Replica{running, crashed},
+			"degraded 1/2 3 (degraded, 1/2 ready) exit 1: KeyError",
+		},
 		{
 			"recovered",
 			[]api.Replica{on(api.Instance{State: started, Crashes: 1, Problem: "crashed: exit 1"})},

@@ -30,7 +30,10 @@ var helpGroups = []struct{ title, commands string }{
 		"Look at what runs, here or with --at ENVIRONMENT:",
 		"status open why logs history rules exec forward shell drift",
 	},
-	{"Operate and repair it:", "do run backup fault doctor orphans clean give-up dead-letters manage token"},
+	{
+		"Operate and repair it:",
+		"do restart stop start scale run backup fault doctor orphans clean give-up dead-letters manage token",
+	},
 }
 
 // aliases maps commands at any level to the other name under which they are commonly known. A word with several

@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/authoring"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/backups"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/control"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/envs"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/imaging"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/kits"
@@ -115,9 +116,10 @@ func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	open := access.OpenCommand(s, h)
 	exec := operate.ExecCommand(s, h)
 	forward := operate.ForwardCommand(s, h)
+	status := operate.StatusCommand(s, h)
 
 	deployed := []*cobra.Command{
-		operate.DownCommand(s, h), operate.DestroyCommand(s, h), up.BackCommand(s, h), operate.StatusCommand(s, h),
+		operate.DownCommand(s, h), operate.DestroyCommand(s, h), up.BackCommand(s, h),
 		operate.RulesCommand(s, h), operate.DriftCommand(s, h),
 		operate.HistoryCommand(s, h), operate.OrphansCommand(s, h), operate.CleanCommand(s, h),
 	}
@@ -125,6 +127,8 @@ func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	operating := []*cobra.Command{
 		why, whatIf, logs, shell, operate.LettersCommand(s, h), operate.FaultCommand(s, h), operate.DoCommand(s, h),
 		operate.RunCommand(s, h), open, access.TokenCommand(s, h), exec, forward, operate.GiveUpCommand(s, h),
+		status, control.RestartCommand(s, h), control.StopCommand(s, h), control.StartCommand(s, h),
+		control.ScaleCommand(s, h),
 	}
 
 	reach.AddEnvironmentFlag(s, slices.Concat(deployed, operating)...)
@@ -139,6 +143,7 @@ func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	h.AcceptSite(slices.Concat(deployed, ofFiles)...)
 	h.PrependApplication(why, simulate.WhyNamesApplication)
 	h.PrependApplication(whatIf, simulate.BeginsWithApplication)
+	h.PrependApplication(status, operate.StatusBeginsWithApplication(status, h))
 	h.AcceptApplication(logs)
 	h.AcceptApplication(shell)
 	h.AcceptApplication(exec)

@@ -11,7 +11,7 @@ import (
 // ReportSkipped tells the user how many log lines were lost before l, if any.
 func ReportSkipped(s cli.Streams, l api.LogLine) {
 	if l.Skipped > 0 {
-		s.Notify("lines that are missing here, because the log was full before they were read: %d", l.Skipped)
+		s.Notify("the log filled up faster than it could be read; lines skipped: %d", l.Skipped)
 	}
 }
 

@@ -13,7 +13,8 @@ import (
 
 // AdviseUpgrade returns a message that suggests the commands that upgrade outdated instances.
 func AdviseUpgrade(selector appdir.Selector) i18n.Text {
-	return i18n.Textf("outdated instances have older files or secrets; %s rolls out secrets; to upgrade all, run %s",
+	return i18n.Textf("some services still use earlier files or secrets; "+
+		"%s applies the secrets, and %s updates everything",
 		selector.Apply(), selector.Apply("--restart"))
 }
 
@@ -40,7 +41,8 @@ func writeRelease(s cli.Streams, st api.Status) {
 		s.Print("%s: %s",
 			name, i18n.Join("\n  ", present.Rollout(r), gate, present.RolloutAdvice(r, selector.CommandWith)))
 	case awaitsRollback(st):
-		s.Print("%s: %s\n  the way back has not begun; run %s", name, present.Rollout(r), selector.Command("back"))
+		s.Print("%s: %s", name, present.Rollout(r))
+		s.Print("  To roll back: %s", selector.Command("rollback"))
 	case st.Outdated() > 0:
 		s.Print("%s: %s", name, AdviseUpgrade(selector))
 	case st.Release.Number != 0:

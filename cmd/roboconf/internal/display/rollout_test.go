@@ -21,7 +21,7 @@ func TestAbortedRolloutWithoutAWayBackIsAProblem(t *testing.T) {
 	var text strings.Builder
 	writeRelease(cli.Streams{Out: &text}, st)
 	if Complete(st) ||
-		!strings.Contains(text.String(), "run roboconf back") {
+		!strings.Contains(text.String(), "To roll back: roboconf rollback") {
 		t.Error(text.String())
 	}
 }

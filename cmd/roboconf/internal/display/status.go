@@ -63,17 +63,22 @@ func writeSummary(s cli.Streams, st api.Status) {
 		s.Print("address: %s", st.Endpoint)
 	}
 
-	if end := st.Expires.Local().Format("2006-01-02 15:04"); st.Expires.After(time.Now()) {
-		s.Print("machines expire at %s", end)
-	} else if !st.Expires.IsZero() {
-		s.Print("machines have expired at %s", end)
-	}
+	writeExpiry(s, st)
 
 	for _, a := range st.Faults {
 		s.Print("fault for %s: %s; end it with %s", Ago(a.Since), a.Fault, selector.CommandWith("fault", a.Ends))
 	}
 
 	writeAutomationSummary(s, st, time.Now())
+}
+
+// writeExpiry prints when the machines of an environment expire, if they do.
+func writeExpiry(s cli.Streams, st api.Status) {
+	if end := st.Expires.Local().Format("2006-01-02 15:04"); st.Expires.After(time.Now()) {
+		s.Print("machines expire at %s", end)
+	} else if !st.Expires.IsZero() {
+		s.Print("machines have expired at %s", end)
+	}
 }
 
 // Status prints a deployment with its instances.

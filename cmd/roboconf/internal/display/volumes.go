@@ -36,9 +36,10 @@ func ReportKeptVolumes(s cli.Streams, selector appdir.Selector, r api.Removal) {
 	}
 
 	if names != nil {
-		s.Notify("to remove the data for good: %s", selector.CommandWith("volume remove", shellword.Join(names...)))
+		s.Notify("to delete the data permanently: %s", selector.CommandWith("volume remove", shellword.Join(names...)))
 	}
 	if r.VolumesUnknown != "" {
-		s.Notify("warning: it is not known whether volumes are kept, and cost: %s; see %s", r.VolumesUnknown, list)
+		s.Notify("warning: could not check for remaining volumes, which may cost money: %s; see %s",
+			r.VolumesUnknown, list)
 	}
 }
