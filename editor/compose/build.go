@@ -32,7 +32,7 @@ func (c *conversion) convertImage(s *service) {
 	}
 }
 
-const needsProcess1Note = "it starts with s6-overlay, which ends unless it is process 1, and that is the agent here; " +
+const needsProcess1Note = "it starts with s6-overlay, which must be process 1, but Roboconf is process 1 here; " +
 	"set entrypoint to the program itself"
 
 // convertBuild sets the recipe keys of a service from its Compose section "build". It adds an inline Dockerfile to the

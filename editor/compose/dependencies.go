@@ -63,7 +63,7 @@ func (c *conversion) countReplicas() {
 		}
 
 		if s.Deploy != nil && s.Deploy.Mode != "" && s.Deploy.Mode != "replicated" {
-			c.note(s.Name, Changed, "deploy.mode", "%s: one machine in place of one on each node", s.Deploy.Mode)
+			c.note(s.Name, Changed, "deploy.mode", "%s: runs one replica instead of one on each node", s.Deploy.Mode)
 		}
 	}
 }
@@ -130,7 +130,8 @@ func (c *conversion) noteNetworks() {
 		for _, name := range sortedKeys(s.Networks) {
 			used = append(used, name)
 			if n := s.Networks[name]; n != nil && n.Ipv4Address+n.Ipv6Address+n.MacAddress != "" {
-				c.note(s.Name, Left, "networks", "the fixed address in %s is left out: the engine chooses one", name)
+				c.note(s.Name, Left, "networks",
+					"the fixed address in %s is ignored, because Docker assigns the address", name)
 			}
 		}
 	}
@@ -152,7 +153,7 @@ func (c *conversion) noteNetworks() {
 		case n.Internal:
 			c.note("", Left, key, "internal is left out, so its services reach the outside")
 		case hasCustomDriver || len(n.DriverOpts)+len(n.Ipam.Config) > 0:
-			c.note("", Left, key, "its driver and addresses are left out: the engine chooses them")
+			c.note("", Left, key, "its driver and addresses are ignored, because Docker chooses them")
 		}
 	}
 }

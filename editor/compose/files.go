@@ -161,11 +161,11 @@ func (c *conversion) noteOtherDotenv() {
 	at := Position{File: c.lines.displayName(file)}
 	root := c.lines.displayName(c.source.Root)
 	if c.source.Listed && isFile(inRoot) {
-		c.noteAt(at, "", ToDo, "", "a plan reads .env in %s only; copy these variables into that file", root)
+		c.noteAt(at, "", ToDo, "", "Roboconf only reads the .env in %s; copy these variables into that file", root)
 		return
 	}
 
-	c.noteAt(at, "", ToDo, "", "a plan reads .env in %s only; link it there: ln -s %s %s",
+	c.noteAt(at, "", ToDo, "", "Roboconf only reads the .env in %s; link it there: ln -s %s %s",
 		root, relativePath(c.source.Root, file), c.lines.displayName(inRoot))
 }
 
@@ -215,8 +215,8 @@ func (c *conversion) noteVariables() {
 
 // noteIncludedVariable reports a variable of an included file whose env files were not found.
 func (c *conversion) noteIncludedVariable(at Position, variable string) {
-	c.noteAt(at, "", ToDo, "", "%s has its value from the variables of an included file, which a plan does not read; "+
-		"set it in .env or in the shell", variable)
+	c.noteAt(at, "", ToDo, "", "%s has its value from the variables of an included file, "+
+		"which Roboconf does not read when it deploys; set it in .env or in the shell", variable)
 }
 
 func exists(name string) bool {

@@ -52,10 +52,10 @@ func hostNamespace(name string) treatment {
 }
 
 const (
-	noOption       = "a machine has no such option"
+	noOption       = "Roboconf does not support this option"
 	noNodes        = "there are no nodes"
-	noPull         = "an image of the engine is used without asking a registry"
-	agentNeedsRoot = "the agent of the machine needs the privileges of root"
+	noPull         = "a local image is used without checking the registry"
+	agentNeedsRoot = "Roboconf needs root privileges inside the container"
 )
 
 // serviceTreatments defines how the keys of a service are converted (compose-spec, 05-services.md, deploy.md,
@@ -103,7 +103,7 @@ var serviceTreatments = map[string]treatment{
 	"healthcheck":         handledFully("`health` and `health.*`"),
 	"hostname":            handled("`hostname`"),
 	"image":               handled("`image`; with `build`, the tag to set"),
-	"init":                noEffect("a machine always has an init process"),
+	"init":                noEffect("a container always has an init process"),
 	"ipc":                 hostNamespace("ipc-mode").except("private", "shareable"),
 	"isolation":           leftOut("only for Windows containers").except("default"),
 	"label_file":          leftOut("write the labels as `label.NAME`"),
@@ -152,7 +152,7 @@ var serviceTreatments = map[string]treatment{
 	"tty":                handled("`tty`"),
 	"ulimits":            asOption("ulimits"),
 	"umask":              leftOut(noOption),
-	"use_api_socket":     leftOut("mount the socket of the engine in `volumes`"),
+	"use_api_socket":     leftOut("mount the Docker socket in `volumes`"),
 	"user":               handled("`user`"),
 	"userns_mode":        leftOut(agentNeedsRoot),
 	"uts":                hostNamespace("uts-mode"),
@@ -191,7 +191,7 @@ var serviceTreatments = map[string]treatment{
 	"depends_on.restart":                 leftOut("a service keeps running when another one restarts"),
 	"deploy.endpoint_mode":               leftOut(noNodes).except("vip", "dnsrr"),
 	"deploy.labels":                      noEffect("only Swarm reads them"),
-	"deploy.mode":                        handled("`global` becomes one machine"),
+	"deploy.mode":                        handled("`global` becomes one replica"),
 	"deploy.placement":                   leftOut(noNodes),
 	"deploy.replicas":                    handled("`count` of the instance; with 0 there is none"),
 	"deploy.restart_policy":              handled("as `restart`"),

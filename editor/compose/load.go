@@ -194,7 +194,7 @@ func (r *reader) locateError(ctx context.Context, problem error) error {
 		service, _ := services[name].(map[string]any)
 		for _, key := range sortedKeys(service) {
 			if !strings.HasPrefix(key, "x-") && !slices.Contains(serviceKeys(), key) {
-				return r.errorAt(name, key, "service %s: %s is no key of a service%s", name, key, suggestKey(key))
+				return r.errorAt(name, key, "service %s: %s is not a valid service key%s", name, key, suggestKey(key))
 			}
 
 			minimalService := map[string]any{"image": "x"}

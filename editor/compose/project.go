@@ -317,7 +317,7 @@ func (c *conversion) addProcesses(base types.ServiceConfig, d *dockerfile, proce
 		case image.IsInteractive(proc.name):
 			s.Scale = new(0)
 			c.noteAt(proc.at, s.Name, Changed, "",
-				"it has no instance, because it needs a terminal; run it with: roboconf exec %s -- %s",
+				"it is not started, because it needs a terminal; run it with: roboconf exec %s -- %s",
 				detect.WebProcess, proc.command)
 		}
 

@@ -198,13 +198,13 @@ func (c *conversion) convertPorts(s *service) {
 		hasFixedHostPort := p.Published != "" && !strings.Contains(p.Published, "-")
 		if n := len(parts); s.GetScale() > 1 && hasFixedHostPort && n > 1 {
 			c.noteAt(c.lines.findItem(s.Name, "ports", item), s.Name, Changed, "ports",
-				"%d copies cannot share the port %s of the host, so each gets a free one", s.GetScale(), parts[n-2])
+				"%d replicas cannot share the port %s of the host, so each gets a free one", s.GetScale(), parts[n-2])
 			parts[n-2] = ""
 			item = strings.TrimPrefix(strings.Join(parts, ":"), ":")
 		}
 
 		if _, err := image.ParsePorts(item); err != nil && !hasVariable(item) {
-			c.note(s.Name, Left, "ports", "%s is left out: it is no port, or a range of too many", item)
+			c.note(s.Name, Left, "ports", "%s is left out: it is not a valid port, or its range is too large", item)
 			continue
 		}
 

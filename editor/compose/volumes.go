@@ -24,7 +24,7 @@ func (c *conversion) convertVolumes(s *service) {
 		name, mode, _ := strings.Cut(from, ":")
 		other := c.findService(name)
 		if other == nil {
-			c.note(s.Name, Left, "volumes_from", "%s is left out: it is no service of the application", from)
+			c.note(s.Name, Left, "volumes_from", "%s is left out: it is not a service of the application", from)
 			continue
 		}
 
@@ -68,7 +68,7 @@ func (c *conversion) convertVolume(s *service, v types.ServiceVolumeConfig) {
 	case v.Type == types.VolumeTypeBind:
 		c.addHostMount(s, at, v.Source, targetAndOptions)
 	case v.Type != types.VolumeTypeVolume:
-		c.noteAt(at, s.Name, Left, "volumes", "%s is left out: a machine mounts nothing of the type %s",
+		c.noteAt(at, s.Name, Left, "volumes", "%s is left out: Roboconf does not support mounts of type %s",
 			v.Target, v.Type)
 	case v.Source == "":
 		c.addVolume(s, at, splitAtColons(targetAndOptions)[0])

@@ -224,7 +224,7 @@ func (p *Project) chooseLanguage(languages []Language) (Language, error) {
 	case p.Manifest != "" && !p.Has(p.Manifest):
 		return Language{}, i18n.Errorf("%s does not exist, or git ignores it", p.Manifest)
 	case p.Manifest != "" && p.Manifest != procfile:
-		return Language{}, i18n.Errorf("%s is no Compose file, Dockerfile, Procfile or manifest of a known language",
+		return Language{}, i18n.Errorf("%s is not a Compose file, Dockerfile, Procfile or manifest of a known language",
 			p.Manifest)
 	case len(found) == 0:
 		return Language{}, ErrNoProgram

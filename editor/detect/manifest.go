@@ -28,7 +28,7 @@ func (p *Project) JSON(name string, into any) bool {
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok && p.Has(name) {
 		p.Fail(lineAtOffset(name, text, int(syntax.Offset)-1), "this is not valid JSON: %v", err)
 	} else if p.Has(name) {
-		p.Fail(Place{File: name}, "this is no JSON object")
+		p.Fail(Place{File: name}, "this is not a JSON object")
 	}
 
 	return false

@@ -162,7 +162,7 @@ func (p *Project) readAptfile(d *Description) {
 			names = append(names, e.Name)
 		} else {
 			p.Warn(Place{packages.Aptfile, e.Line},
-				"%s is no Debian package, and is left out; install it in the Dockerfile", e.Name)
+				"%s is not a Debian package, so it is skipped; install it in the Dockerfile", e.Name)
 		}
 	}
 

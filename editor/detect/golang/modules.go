@@ -129,7 +129,7 @@ func moduleDir(p *detect.Project, file, named string, line *modfile.Line) (dir s
 	dir = path.Join(path.Dir(file), named)
 	found = !path.IsAbs(named) && p.Has(path.Join(dir, goMod))
 	if !found {
-		p.Warn(sourceLineOf(file, line), "%s is no module among the project's files, so the build lacks it; "+
+		p.Warn(sourceLineOf(file, line), "%s is not a module in the project, so the build lacks it; "+
 			"move it into the project, or run go mod vendor", named)
 	}
 

@@ -102,7 +102,7 @@ func (p *project) readPNPMLock(name string) lockedDependencies {
 	}
 
 	if yaml.Unmarshal([]byte(head), &lock) != nil {
-		p.Fail(detect.Place{File: name}, "this is no lock file of pnpm; delete it, and run pnpm install")
+		p.Fail(detect.Place{File: name}, "this is not a pnpm lock file; delete it, and run pnpm install")
 	}
 
 	return func(m *manifest) map[string]string {

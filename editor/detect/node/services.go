@@ -184,7 +184,7 @@ func (p *project) releaseCommand(start []command) string {
 	case m.findDependency("sequelize-cli") != "" && hasSequelizeFiles:
 		line = "sequelize db:migrate"
 	case m.findDependency("sequelize") != "" && hasSequelizeFiles && len(p.Search(syncsModels)) == 0:
-		p.Warn(p.lineOf(m, "sequelize"), "no migration runs, because sequelize-cli is no dependency; add it")
+		p.Warn(p.lineOf(m, "sequelize"), "no migration runs, because sequelize-cli is not a dependency; add it")
 		return ""
 	case m.findDependency("node-pg-migrate") != "" && hasMigrations:
 		line = "node-pg-migrate up"

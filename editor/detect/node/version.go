@@ -104,7 +104,8 @@ func (p *project) chooseVersion() version {
 	wanted := cmp.Or(versionAliases[strings.TrimPrefix(strings.ToLower(text), "lts/")], text)
 	allowed, err := semver.NewConstraint(wanted)
 	if err != nil {
-		p.Fail(at, "%q is no version of Node; write one such as %d, or a range such as >=22", text, preferredMajors[0])
+		p.Fail(at, "%q is not a valid Node version; write one such as %d, or a range such as >=22",
+			text, preferredMajors[0])
 		return version{}
 	}
 

@@ -132,7 +132,7 @@ func (p *project) declarePyprojectLibraries(m manifest) {
 
 	for _, specifier := range m.Project.Dependencies {
 		if at := p.Find(pyproject, specifier); !p.declareLibrary(specifier, at) {
-			p.Fail(at, "%q is no dependency; write NAME or NAME==VERSION", specifier)
+			p.Fail(at, "%q is not a valid dependency; write NAME or NAME==VERSION", specifier)
 		}
 	}
 
@@ -250,7 +250,7 @@ func (p *project) readRequirements(file string, r *requirements) {
 			// The line names no library.
 
 		case !p.declareLibrary(line, at):
-			p.Fail(at, "%q is no requirement; write NAME or NAME==VERSION", line)
+			p.Fail(at, "%q is not a valid requirement; write NAME or NAME==VERSION", line)
 
 		default:
 			l := p.libraries[len(p.libraries)-1]

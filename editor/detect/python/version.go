@@ -59,7 +59,7 @@ func (p *project) chooseVersion(m manifest) {
 		return
 
 	case parts == nil && text != "":
-		p.Note(at, "%q is no version of Python, and is ignored; write one such as 3.%d", text, defaultMinor)
+		p.Note(at, "%q is not a valid Python version, so it is ignored; write one such as 3.%d", text, defaultMinor)
 	}
 
 	p.chooseInRange(m)
