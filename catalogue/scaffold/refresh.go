@@ -49,6 +49,9 @@ type Refreshed struct {
 	Changed []string
 	// Warnings must be shown to the user. There may be some even if the model has not changed.
 	Warnings []i18n.Text
+	// Outdated says why a model that another version of Roboconf wrote was left as it is, although it may lack changes
+	// of the project, and what to do. The model can still be applied. Outdated is usually empty.
+	Outdated i18n.Text
 }
 
 // ConflictError means that the user and the project have changed the same parts of a model.
@@ -166,7 +169,8 @@ func (r *refresh) refreshApps(ctx context.Context, apps map[string]string) error
 			return &ConflictError{conflicts, "roboconf add app " + app}
 		case changed:
 			r.result.Updated = true
-			r.addChanged(edit.ProgramFiles(apps[app]), filepath.Join(r.model, edit.GeneratedFile(app)))
+			edited := r.modifiedAfter(filepath.Join(r.model, edit.GeneratedFile(app)), edit.ProgramFiles(apps[app]))
+			r.result.Changed = union(r.result.Changed, edited)
 		}
 	}
 

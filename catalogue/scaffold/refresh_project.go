@@ -22,6 +22,10 @@ func recipeFile(component string) string { return path.Join("graph", component, 
 // refreshProject converts the project again, and drafts the changes to its model.
 func (r *refresh) refreshProject(ctx context.Context) error {
 	old, err := readBaseline(r.model)
+	if old.Format > baselineFormat {
+		r.result.Outdated = i18n.Textf("the model is not updated from your files: %s", err)
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -42,6 +46,12 @@ func (r *refresh) refreshProject(ctx context.Context) error {
 
 	if maps.Equal(fileTexts(c.app), old.fileTexts()) {
 		r.recordUnchanged(ctx, old, c)
+		return nil
+	}
+
+	if old.Inputs == nil && !r.isPlainEdit(ctx, old, c) {
+		r.result.Outdated = i18n.Textf("the model differs from %s, but an older version of Roboconf wrote it, so it is "+
+			"not updated automatically; review and update it once with: %s", c.app.Sources[0], command("init", r.root))
 		return nil
 	}
 
@@ -209,9 +219,7 @@ func (r *refresh) shellWithoutListing(name string) (string, bool) {
 	return lookupIn(nil, r.LookupEnv)(name)
 }
 
-// convertUnrecorded converts the project of a model without recorded inputs. If the result differs from the model and
-// depends on variables, nobody can tell whether the files or only the variables have changed, which is an error. It
-// returns nil for a detached model.
+// convertUnrecorded converts the project of a model without recorded inputs. It returns nil for a detached model.
 func (r *refresh) convertUnrecorded(ctx context.Context, old baseline) (*conversion, error) {
 	listing, _ := compose.OwnListing(r.root, lookupIn(nil, r.LookupEnv)) // the conversion reports an invalid .env
 	choices, err := old.withListing(r.root, listing)
@@ -232,13 +240,23 @@ func (r *refresh) convertUnrecorded(ctx context.Context, old baseline) (*convers
 		}
 	}
 
-	if !maps.Equal(fileTexts(c.app), old.fileTexts()) && r.dependsOnThisComputer(ctx, old, c) {
-		return nil, i18n.Errorf("the model no longer matches %s, possibly because variables or files differ on this "+
-			"computer; an older version of Roboconf wrote it, so review and update it once with: %s",
-			c.app.Sources[0], command("init", r.root))
+	return c, nil
+}
+
+// isPlainEdit reports whether a model without recorded inputs differs from its conversion because the user has edited a
+// file. Otherwise the cause may be a variable, or this version may convert the same files differently.
+func (r *refresh) isPlainEdit(ctx context.Context, old baseline, c *conversion) bool {
+	return len(r.editedSources(c.choices, c.app)) > 0 && !r.dependsOnThisComputer(ctx, old, c)
+}
+
+// editedSources returns the files of the project that were modified after the last conversion.
+func (r *refresh) editedSources(choices baseline, app *compose.Application) []string {
+	var files []string
+	for _, name := range app.Sources {
+		files = append(files, filepath.Join(r.root, filepath.FromSlash(name)))
 	}
 
-	return c, nil
+	return r.modifiedAfter(filepath.Join(r.model, baselineFile), append(files, choices.readFiles(r.root)...))
 }
 
 // dependsOnThisComputer reports whether another shell or another clone may convert the project differently.
@@ -379,12 +397,7 @@ func (r *refresh) describeChanges(old baseline, p *Plan) {
 			strings.Join(variables, ", "))
 	}
 
-	var candidates []string
-	for _, name := range p.App.Sources {
-		candidates = append(candidates, filepath.Join(r.root, filepath.FromSlash(name)))
-	}
-
-	r.addChanged(append(candidates, p.baseline.readFiles(r.root)...), filepath.Join(r.model, baselineFile))
+	r.result.Changed = r.editedSources(p.baseline, p.App)
 	if len(r.result.Changed) == 0 {
 		r.result.Changed = p.App.Sources[:1]
 	}

@@ -150,6 +150,18 @@ func (p project) wantQuiet(o RefreshOptions) {
 	}
 }
 
+// wantOutdated checks that Refresh leaves the model as it is, and says why.
+func (p project) wantOutdated(reason string) {
+	p.Helper()
+	for _, o := range []RefreshOptions{forLab, forProd} {
+		result, err := p.refreshUnchanged(o)
+		if err != nil {
+			p.Fatal(err)
+		}
+		p.wantIn(result.Outdated, reason)
+	}
+}
+
 func (p project) wantRefusal(o RefreshOptions, parts ...string) error {
 	p.Helper()
 	_, err := p.refreshUnchanged(o)
@@ -373,9 +385,21 @@ func TestModelsOfReleasedVersions(t *testing.T) {
 
 		p = initProject(t, files{"compose.yaml": variableCompose, ".env": "COPIES=2\n"}, InitOptions{})
 		p.forgetInputs(format)
-		p.write(files{".env": ""})
-		p.wantRefusal(forProd, "an older version of Roboconf wrote it")
+		p.write(files{".env": "", "compose.yaml": variableCompose + "    user: app\n"})
+		p.wantOutdated("an older version of Roboconf wrote it")
 	}
+}
+
+func TestAnUpgradeAloneChangesNoModel(t *testing.T) {
+	p := initProject(t, files{"compose.yaml": shopCompose}, InitOptions{})
+	p.replace(webRecipe, "aliases = web", "aliases = old")
+	p.replace(initRecord, "aliases = web", "aliases = old")
+
+	p.forgetInputs(baselineFormat)
+	p.wantOutdated("update it once with: roboconf init")
+
+	p.forgetInputs(baselineFormat + 1)
+	p.wantOutdated("upgrade roboconf")
 }
 
 func TestRefreshFollowsAProcfile(t *testing.T) {

@@ -83,11 +83,11 @@ func firstNonEmpty(lists ...[]string) []string {
 	return nil
 }
 
-// addChanged adds to the result those files that were modified after the record of the last conversion.
-func (r *refresh) addChanged(files []string, record string) {
+// modifiedAfter returns the names, relative to the project, of those files that were modified after a record.
+func (r *refresh) modifiedAfter(record string, files []string) (names []string) {
 	recorded, err := os.Stat(record)
 	if err != nil {
-		return
+		return nil
 	}
 
 	base, _ := filepath.Abs(cmp.Or(r.root, r.model)) // an error leaves the names absolute
@@ -102,10 +102,10 @@ func (r *refresh) addChanged(files []string, record string) {
 			file = filepath.ToSlash(name)
 		}
 
-		if !slices.Contains(r.result.Changed, file) {
-			r.result.Changed = append(r.result.Changed, file)
-		}
+		names = append(names, file)
 	}
+
+	return union(names)
 }
 
 func isFile(name string) bool {
