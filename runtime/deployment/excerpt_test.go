@@ -18,3 +18,20 @@ func TestExcerptKeepsTheError(t *testing.T) {
 		}
 	}
 }
+
+func TestExcerptKeepsWhatGunicornPrintsBeforeItsLog(t *testing.T) {
+	const cause = "Failed to find attribute 'app' in '__main__'."
+
+	lines := []string{cause}
+	for _, text := range []string{
+		"[INFO] Worker exiting (pid: 8)", "[INFO] Control socket listening at /app/gunicorn.ctl",
+		"[ERROR] Worker (pid:8) exited with code 4", "[ERROR] Shutting down: Master",
+		"[ERROR] Reason: App failed to load.",
+	} {
+		lines = append(lines, "[2026-01-02 03:04:05 +0000] [7] "+text)
+	}
+
+	if got := outputExcerpt(lines); got[0] != cause {
+		t.Errorf("the excerpt is %q", got)
+	}
+}

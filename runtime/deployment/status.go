@@ -3,6 +3,7 @@ package deployment
 import (
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -13,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/plugin/cause"
 )
 
 // LastOutput returns the last lines that the latest run of a recipe of an instance printed. op is the recipe, as in
@@ -31,21 +33,39 @@ func (f Record) LastOutput(path, op string) []string {
 var errorLinePattern = regexp.MustCompile(
 	`^(Caused by: |Exception in thread |panic: |fatal error: |[\w.$]*(Error|Exception)( \[\w+\])?: )|Error\)$`)
 
-// outputExcerpt returns the last lines of some output. If a stack trace has pushed the last error line out of them,
-// that line is put in front.
+// outputExcerpt returns the last lines of some output. If a stack trace or the log of a server has pushed the cause
+// of the failure out of them, that line is put in front.
 func outputExcerpt(lines []string) []string {
 	const shown = 5
 	first := max(0, len(lines)-shown)
-	for k, line := range slices.Backward(lines) {
-		if errorLinePattern.MatchString(line) {
-			if k >= first {
-				break
-			}
-			return slices.Concat([]string{line, "…"}, lines[first:])
-		}
+	if at := causeIndex(lines); at >= 0 && at < first {
+		return slices.Concat([]string{lines[at], "…"}, lines[first:])
 	}
 
 	return lines[first:]
+}
+
+// causeIndex returns the index of the line that best explains why a program has failed, or -1.
+func causeIndex(lines []string) int {
+	for k, line := range slices.Backward(lines) {
+		if errorLinePattern.MatchString(line) {
+			return k
+		}
+	}
+
+	var finder cause.Finder
+	for _, line := range lines {
+		finder.Add(line)
+	}
+
+	found := finder.Finding().Text
+	for k, line := range slices.Backward(lines) {
+		if strings.Contains(line, found) {
+			return k
+		}
+	}
+
+	return -1
 }
 
 // describeInstances converts the statuses of the manager into instances for clients.

@@ -70,7 +70,7 @@ const (
 		internal/trust internal/sys/atomicfile internal/retry `
 	platformTypes = language + machines + apiTypes + sourceParts + `
 		internal/codec/javaprops internal/secret internal/trust runtime/bus runtime/managerd/template runtime/plan/...
-		runtime/platform/ingress runtime/agentd/upstream
+		runtime/platform/ingress runtime/agentd/upstream runtime/plugin/cause
 		runtime/plugin/program runtime/platform runtime/platform/reach go.yaml.in/yaml/v4 `
 )
 

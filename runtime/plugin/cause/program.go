@@ -70,7 +70,8 @@ var compiledPatterns = sync.OnceValue(func() patterns {
 			`^npm (ERR!|error|notice|warn|WARN)`, `^error Command failed`, `^info Visit `, `^\[nodemon\]`, `ELIFECYCLE`,
 			`^During handling of the above`, `^The above exception was`, `^gunicorn\.errors\.HaltServer`,
 			`\] \[(INFO|ERROR)\] (Worker|Booting worker|Shutting down|Reason: |Exception in worker)`, // gunicorn
-			`^(INFO|ERROR): +(Application s|Waiting for|Child process|Stopping|Finished server)`,     // uvicorn
+			`\] \[\d+\] \[(INFO|DEBUG)\] `, // its master keeps logging after a worker has failed
+			`^(INFO|ERROR): +(Application s|Waiting for|Child process|Stopping|Finished server)`, // uvicorn
 			`^goroutine \d+ `, `^[\w./*()\[\]-]+\((0x|\{|\.\.\.|\)).*$`, `^created by `,
 			`^\[signal `, `^exit status \d+$`,
 			`^(PHP )?Stack trace:`, `^#\d+ `, `^\S+:\d+:in [`+"`"+`'][^']*'$`, `^make(\[\d+\])?: \*\*\*`),

@@ -46,6 +46,11 @@ func TestFinding(t *testing.T) {
 			"Failed to find attribute 'app' in 'main'.\n" + gunicorn + "[ERROR] Reason: App failed to load.",
 			Finding{LastLine, "Failed to find attribute 'app' in 'main'."},
 		},
+		"gunicorn logs after the cause": {
+			"Failed to find attribute 'app' in 'main'.\n" + gunicorn + "[INFO] Control socket listening at /app/g.ctl\n" +
+				gunicorn + "[ERROR] Reason: App failed to load.",
+			Finding{LastLine, "Failed to find attribute 'app' in 'main'."},
+		},
 		"uvicorn": {
 			"ERROR:    " + traceback + "OSError: no database\n\nERROR:    Application startup failed. Exiting.",
 			Finding{Exception, "OSError: no database"},
