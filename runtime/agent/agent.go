@@ -31,7 +31,7 @@ type Config struct {
 	// ResyncGrace is how long the imports received by a previous process may stay unconfirmed (LC-104). The default is
 	// two heartbeat intervals.
 	ResyncGrace time.Duration
-	// AnswerEvery is the shortest time between two answers to requests for the same prefix. An answer reaches all
+	// AnswerEvery is the time between two answers to a burst of requests for one prefix. An answer reaches all
 	// importers (MS-22), so requests within this time share one answer. The first request is answered immediately. The
 	// default is 1 s, and a negative value disables the limit.
 	AnswerEvery time.Duration

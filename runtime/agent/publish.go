@@ -232,16 +232,21 @@ func (a *Agent) withdrawPublications(i int32, published []publication) {
 }
 
 // handleImportRequest answers a request for exports (MS-22). Requests that arrive soon after an answer share the next
-// answer.
+// answer. A single request that comes a little later does not wait, because it is usually the next step of a rollout.
 func (a *Agent) handleImportRequest(m *message.ImportRequest) {
+	const burstDivisor = 5 // a request within this fraction of Config.AnswerEvery belongs to a burst
+
 	last, recent := a.answeredAt[m.Prefix]
-	wait := a.cfg.AnswerEvery - a.now.Sub(last)
-	if !recent || wait <= 0 {
+	elapsed := a.now.Sub(last)
+	wait := a.cfg.AnswerEvery - elapsed
+	isWaiting := slices.Contains(a.unanswered, m.Prefix)
+	isSingle := !isWaiting && elapsed >= a.cfg.AnswerEvery/burstDivisor
+	if !recent || wait <= 0 || isSingle {
 		a.answerPrefix(m.Prefix)
 		return
 	}
 
-	if slices.Contains(a.unanswered, m.Prefix) {
+	if isWaiting {
 		return
 	}
 

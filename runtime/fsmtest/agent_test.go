@@ -423,3 +423,23 @@ func TestSharedAnswers(t *testing.T) {
 		t.Errorf("MS-22: %d answers without a request", adds())
 	}
 }
+
+// MS-22: the steps of a rollout ask one after another, and none of them waits.
+func TestSingleRequestsAreAnsweredAtOnce(t *testing.T) {
+	b := New(Lamp())
+	b.Configure = func(c *agent.Config) { c.AnswerEvery = time.Second }
+	do(t, b, manager.DeployAndStart{Path: vmDB})
+
+	ids := message.NewIDs("asks", 0)
+	isAnswer := func(e *message.Envelope) bool { return e.Type == (&message.ImportAdd{}).Type() }
+	for k := range 3 {
+		b.Advance(300 * time.Millisecond)
+		from := len(b.Sent)
+
+		request := &message.ImportRequest{App: App, Prefix: "MySQL"}
+		b.Inject(vmDB, fsm.Delivered{Msg: &message.Envelope{ID: ids.Next(), Domain: "default", Body: request}})
+		if !slices.ContainsFunc(b.Sent[from:], isAnswer) {
+			t.Errorf("request %d has to wait", k+1)
+		}
+	}
+}
