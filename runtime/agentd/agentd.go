@@ -93,6 +93,8 @@ type Config struct {
 	Peers    []string
 	Held     program.HeldPorts
 	Console  string
+	// Handover is set on a machine that may become another one. It is nil on other machines.
+	Handover *Handover
 	// Secrets are masked in the output of recipes (PL-72).
 	Secrets []string
 	// RunAs maps the lower-case name of an installer to the user that runs its recipes (PL-73).
@@ -256,6 +258,13 @@ func openHandler(c Config) (*effectHandler, journal.Recovered, error) {
 
 	previous := recovered.Config
 	isOtherAgent := previous.App != c.App || previous.Scope != c.Scope || previous.Domain != c.Domain
+	if recovered.Memory != nil && c.succeeds(previous) {
+		if err := c.forgetPreviousIdentity(j); err != nil {
+			return nil, recovered, fmt.Errorf("continue as the agent of %s: %w", c.Scope, err)
+		}
+		return openHandler(c)
+	}
+
 	if recovered.Memory != nil && isOtherAgent {
 		err := fmt.Errorf("%s belongs to the agent of %s in %s, domain %s: use another folder",
 			c.Dir, previous.Scope, previous.App, previous.Domain)
@@ -327,6 +336,7 @@ func (h *effectHandler) newSupervisor() plugin.Supervisor {
 		Peers:      c.Peers,
 		Held:       c.Held,
 		Console:    c.Console,
+		Detached:   c.Handover.takeServices(),
 		Online:     func() bool { return h.online.Load() && !h.blocked.Load() && !h.outboxFull.Load() },
 	})
 }
@@ -338,6 +348,9 @@ func (h *effectHandler) serve(ctx context.Context, recovered journal.Recovered) 
 	defer func() {
 		stop()
 		h.wg.Wait()
+		if errors.Is(context.Cause(ctx), ErrHandover) && !h.released {
+			h.cfg.Handover.keepServices(h.services)
+		}
 		err = errors.Join(err, h.services.Close(h.released), h.shutDown())
 	}()
 

@@ -12,7 +12,10 @@ import (
 // neither services nor versions, and cannot drain. Agents with version 1 cannot run what packages need, such as
 // external installers. Agents with version 2 ignore InstanceWeight and ProbeQuery. Agents with version 3 send no
 // ProbeReport. For the limits of version 4, see SourcesProtocol, and for version 5, see SyncProtocol.
-const Protocol = 9
+const Protocol = 10
+
+// HandoverProtocol is the first Protocol whose agents can continue as the agent of the machine that they succeed.
+const HandoverProtocol = 10
 
 // ListenProtocol is the first Protocol whose agents tell the services of a host where to listen.
 const ListenProtocol = 8

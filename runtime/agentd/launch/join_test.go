@@ -98,7 +98,7 @@ func TestLateAddressRestartsTheAgent(t *testing.T) {
 	ctx, stop := context.WithTimeout(t.Context(), wait.Limit)
 	defer stop()
 
-	if !c.watchSettings(ctx, stop, args, running) {
+	if !c.watchSettings(ctx, func(error) { stop() }, args, running) {
 		t.Error("the agent keeps its former address")
 	}
 }

@@ -30,6 +30,7 @@ import (
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/amqp"
 	"github.com/roboconf/workbench/runtime/patch"
+	"github.com/roboconf/workbench/runtime/patch/tree"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/external"
 	"github.com/roboconf/workbench/runtime/plugin/file"
@@ -57,6 +58,8 @@ type Program struct {
 	Err     io.Writer
 	Version string
 	Again   <-chan os.Signal // requests to reload the settings; nil for none
+
+	handover *agentd.Handover // nil unless the machine is a successor
 }
 
 // defaultConfigFile is the default settings file.
@@ -87,6 +90,10 @@ func (p *Program) Run(ctx context.Context) int {
 		return p.searchFolders(p.Args[at+1:])
 	}
 
+	if at := slices.Index(p.Args, tree.UntouchedFlag); at >= 0 && at+1 < len(p.Args) {
+		return p.checkUntouched(p.Args[at+1])
+	}
+
 	args, err := p.parseArguments()
 	if err != nil {
 		fmt.Fprintln(p.Err, "roboconf-agent:", err)
@@ -101,6 +108,8 @@ func (p *Program) Run(ctx context.Context) int {
 		fmt.Fprintln(p.Out, p.Version)
 		return Fine
 	}
+
+	p.handover = handoverOf(p.Environ)
 
 	for {
 		again, err := p.runOnce(ctx, args)
@@ -148,20 +157,22 @@ func (p *Program) runOnce(ctx context.Context, args arguments) (restart bool, er
 	defer closeLog()
 
 	work, cancel := context.WithCancelCause(ctx)
-	stop := func() { cancel(agentd.ErrReload) }
 	changed := make(chan bool, 1)
-	go func() { changed <- p.watchSettings(work, stop, args, s) }()
+	go func() { changed <- p.watchSettings(work, cancel, args, s) }()
 	err = agentd.Run(work, c)
-	stop()
+	cancel(agentd.ErrReload)
 
 	return <-changed && ctx.Err() == nil, err
 }
 
-// watchSettings reads the settings again on each request to reload them, and at intervals while the manager has not
-// confirmed the address. If they have changed, it stops the agent and returns true.
+// watchSettings reads the settings again on each request to reload them, at intervals while the manager has not
+// confirmed the address, and when a successor gets other user data. If they have changed, it stops the agent and
+// returns true.
 func (p *Program) watchSettings(
-	ctx context.Context, stop context.CancelFunc, args arguments, current *resolvedSettings,
+	ctx context.Context, stop context.CancelCauseFunc, args arguments, current *resolvedSettings,
 ) bool {
+	handedOver := p.watchForHandover(ctx, current)
+
 	for unconfirmed, pause := current.addressUnconfirmed, firstRejoin; ; pause = min(2*pause, longestRejoin) {
 		var retry <-chan time.Time
 		if unconfirmed {
@@ -173,6 +184,7 @@ func (p *Program) watchSettings(
 			return false
 		case <-p.Again:
 		case <-retry:
+		case <-handedOver:
 		}
 
 		next, err := p.resolveSettings(ctx, args)
@@ -182,7 +194,7 @@ func (p *Program) watchSettings(
 		}
 
 		if !next.equal(current) {
-			stop()
+			stop(p.reloadCause(current, next))
 			return true
 		}
 
@@ -424,6 +436,7 @@ func (p *Program) buildAgentConfig(r *resolvedSettings) (c agentd.Config, closeL
 	c.Version = p.Version
 	c.Reset = r.reset
 	c.Sessions = true
+	c.Handover = p.handover
 	level := &slog.LevelVar{}
 
 	word, err := agentd.Level(r.values["log-level"])

@@ -38,6 +38,17 @@ func (p Program) references(variable, value string) (tags []model.VariableTag) {
 	return tags
 }
 
+// UsesOwnVariables reports whether a variable of the program refers to one of those that describe the instance itself,
+// such as ROBOCONF_INSTANCE_PATH.
+func (p Program) UsesOwnVariables() bool {
+	isOwn := func(tag model.VariableTag) bool { return strings.HasPrefix(tag.Name, "ROBOCONF_") }
+
+	return slices.ContainsFunc(p.Env, func(variable string) bool {
+		name, value, _ := strings.Cut(variable, "=")
+		return slices.ContainsFunc(p.references(name, value), isOwn)
+	})
+}
+
 // expandReferences replaces the references in the value of a variable. A reference that the instance does not know
 // stays as it is.
 func (p Program) expandReferences(variable, value string, instance func(name string) (string, bool)) string {

@@ -25,6 +25,10 @@ func Variable(component string) string { return fmt.Sprintf("%s%X", VariablePref
 // PeersVariable names the variable of a machine that lists the machines that are created with it, separated by commas.
 const PeersVariable = "ROBOCONF_PEERS"
 
+// SucceedsVariable names the variable of a successor that holds the path of the machine that it will become. See
+// model.DockerSuccessor.
+const SucceedsVariable = "ROBOCONF_SUCCEEDS"
+
 // MaxEncoded limits the size of an encoded program, because Linux allows 128 KiB for one variable (MAX_ARG_STRLEN in
 // execve(2)).
 const MaxEncoded = 120 << 10

@@ -51,6 +51,8 @@ type record struct {
 	Web netip.AddrPort `json:"web,omitzero"`
 	// Listen holds the variables that told the program where to listen.
 	Listen []string `json:"listen,omitempty"`
+	// HandedOver is true from MoveRecords until the instance at Path is started.
+	HandedOver bool `json:"handedOver,omitempty"`
 }
 
 func (r record) write(folder string) error {
@@ -110,6 +112,11 @@ func (s *Supervisor) loadService(path string, spec commandSpec) *service {
 	if svc.record.Boot != s.options.Boot && !svc.record.Process.Alive() {
 		_ = svc.removeRecord() // the next call tries again
 		return nil
+	}
+
+	if detached := s.claimDetached(svc.record.Process); detached != nil {
+		detached.continueAs(svc)
+		return detached
 	}
 
 	svc.daemon = process.Watch(svc.record.Process)

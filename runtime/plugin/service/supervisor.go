@@ -61,6 +61,8 @@ type Options struct {
 	Online func() bool
 	// Every is the time between the checks of a service that has been ready. Zero means 2 s.
 	Every time.Duration
+	// Detached is what the previous supervisor of this process has left running, or nil.
+	Detached *Detached
 }
 
 // Supervisor implements plugin.Supervisor with real processes.
@@ -73,6 +75,7 @@ type Supervisor struct {
 
 	mu          sync.Mutex
 	watched     map[string]*service     // by path
+	detached    []*service              // from Options.Detached, until an instance claims them
 	webHints    map[string]webHints     // by path
 	localRelays map[uint16]*relay.Relay // see program.Program.Localhost
 
@@ -93,6 +96,11 @@ func New(o Options) *Supervisor {
 	s.publishedRelays = map[uint16]*relay.Relay{}
 	s.publishedGate.Expected = s.mayListen
 	s.overflows.Store(listenOverflows())
+
+	if o.Detached != nil {
+		s.detached = o.Detached.services
+		s.localRelays = o.Detached.localRelays
+	}
 
 	return s
 }
@@ -163,8 +171,12 @@ func runRecipe(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Resu
 }
 
 // runStart stops a previous process of the instance, renders its templates and runs its recipe. It then starts the
-// service, or runs the job.
+// service, or runs the job. A process that was handed over to the instance keeps running instead.
 func (s *Supervisor) runStart(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
+	if s.continueHandedOver(c) {
+		return plugin.Result{}
+	}
+
 	if err := s.stopService(ctx, c.View.Path, c); err != nil {
 		return plugin.ResultOf(err)
 	}
@@ -393,6 +405,10 @@ func (s *Supervisor) Close(end bool) (err error) {
 
 	for path := range s.watched {
 		s.unwatch(path).release()
+	}
+
+	for _, svc := range s.detached {
+		svc.release()
 	}
 
 	last, cancel := context.WithTimeout(context.Background(), quickRequestTime)
