@@ -24,6 +24,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secretenv"
 	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/plugin/program"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -58,7 +59,7 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 		return none, err
 	}
 
-	if spec.SurgeOf != "" && cfg.runsImage() {
+	if spec.SurgeOf != "" && cfg.runsImage() && !cfg.isSuccessor(spec) {
 		cfg = cfg.asTemporaryReplica()
 	}
 
@@ -69,6 +70,12 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 
 	if machine, err := e.inspectMachine(ctx, spec.Key); err == nil || !isNotFound(err) {
 		return machine.toMachine(ctx, cfg), err
+	}
+
+	if spec.Successor != "" {
+		if machine, found, err := h.takeOverSuccessor(ctx, e, spec, cfg); found || err != nil {
+			return machine, err
+		}
 	}
 
 	tag, err := h.prepareMachine(ctx, e, spec, &cfg)
@@ -166,7 +173,7 @@ func (h *Handler) prepareMachine(
 
 	cfg.noEngineInit = cfg.usesHostPrograms // the mounted programs would hide the engine's init process
 
-	cfg.userDataFile, err = h.createUserDataFile(ctx, e, spec)
+	cfg.userDataFile, err = h.createUserDataFile(ctx, e, cfg.asLabelled(spec))
 	if err != nil {
 		return "", err
 	}
@@ -241,8 +248,12 @@ func (e *Engine) createContainer(
 // createOptions returns the request that creates the container of a machine. canMount says whether the engine can mount
 // files of this host.
 func (s machineSettings) createOptions(spec target.Spec, tag string, canMount bool) client.ContainerCreateOptions {
+	name := spec.Key.Name(maxNameLength)
+	isSuccessor := s.isSuccessor(spec)
+	spec = s.asLabelled(spec)
+
 	key := spec.Key
-	request := client.ContainerCreateOptions{Name: key.Name(maxNameLength), Config: &container.Config{
+	request := client.ContainerCreateOptions{Name: name, Config: &container.Config{
 		Image:        tag,
 		Hostname:     cmp.Or(s.hostname, key.Name(maxNameLength)),
 		Env:          s.agentEnv(key, spec.Secrets),
@@ -258,6 +269,9 @@ func (s machineSettings) createOptions(spec target.Spec, tag string, canMount bo
 	request.Config.Labels[LabelDeployment] = key.Domain
 	if spec.SurgeOf != "" && s.runsImage() {
 		request.Config.Labels[labelSurgeOf] = spec.SurgeOf
+	}
+	if isSuccessor {
+		request.Config.Env = append(request.Config.Env, program.SucceedsVariable+"="+key.Scope)
 	}
 
 	host := s.options
@@ -427,7 +441,7 @@ func (e *Engine) inspectMachine(ctx context.Context, k target.Key) (machineConta
 		return machine, err
 	}
 
-	if found, ours := target.KeyOf(got.Container.Config.Labels); !ours || found != k {
+	if found, ours := machineKeyOf(got.Container.Config.Labels, got.Container.Name); !ours || found != k {
 		return machine, &target.Error{
 			Op:     i18n.Key("inspect the machine"),
 			Target: Name,
@@ -516,20 +530,9 @@ func (c machineContainer) toMachine(ctx context.Context, cfg machineSettings) ta
 func (h *Handler) startMachine(
 	ctx context.Context, e *Engine, machine machineContainer, cfg machineSettings, userData string,
 ) error {
-	var files []containerFile
-	userDataMount := slices.IndexFunc(machine.Mounts, func(m container.MountPoint) bool {
-		return m.Destination == userDataPath
-	})
-	switch {
-	case userData == "":
-		// The user data were written before.
-	case userDataMount >= 0:
-		h.beforeChange("write the user data")
-		if err := os.WriteFile(machine.Mounts[userDataMount].Source, []byte(userData), 0o600); err != nil {
-			return i18n.Errorf("write the user data: %w", err)
-		}
-	default:
-		files = append(files, containerFile{userDataPath, 0o600, strings.NewReader(userData), int64(len(userData))})
+	files, err := h.writeUserData(machine, userData)
+	if err != nil {
+		return err
 	}
 
 	if cfg.agent != "" && !e.canMountHostFiles(ctx) && machine.State.Status == container.StateCreated {
@@ -556,7 +559,6 @@ func (h *Handler) startMachine(
 
 	restored := false
 	if machine.State.Status == container.StateCreated {
-		var err error
 		restored, err = h.restoreWritten(ctx, machine)
 		if err = errors.Join(err, h.restoreData(ctx, machine)); err != nil {
 			return i18n.Errorf("restore the data of the machine that it replaces: %w", err)
@@ -571,7 +573,6 @@ func (h *Handler) startMachine(
 
 	h.forgetPredecessor(machine.key)
 
-	var err error
 	if k := machine.key; h.owner(k.App).Environment != "" {
 		err = h.ports.MarkOpened(k.Domain, k.App, k.Scope)
 	}
@@ -581,6 +582,26 @@ func (h *Handler) startMachine(
 	}
 
 	return err
+}
+
+// writeUserData writes the user data into the file that a container mounts. If it mounts none, it returns the file that
+// the caller must copy into the container. Empty user data were written before.
+func (h *Handler) writeUserData(machine machineContainer, userData string) ([]containerFile, error) {
+	if userData == "" {
+		return nil, nil
+	}
+
+	at := slices.IndexFunc(machine.Mounts, func(m container.MountPoint) bool { return m.Destination == userDataPath })
+	if at < 0 {
+		return []containerFile{{userDataPath, 0o600, strings.NewReader(userData), int64(len(userData))}}, nil
+	}
+
+	h.beforeChange("write the user data")
+	if err := os.WriteFile(machine.Mounts[at].Source, []byte(userData), 0o600); err != nil {
+		return nil, i18n.Errorf("write the user data: %w", err)
+	}
+
+	return nil, nil
 }
 
 // Observe inspects the container of a machine and returns its state, which is Absent if there is no container (TG-110).
@@ -652,6 +673,7 @@ func (h *Handler) destroy(ctx context.Context, cfg machineSettings, k target.Key
 	machine, err := e.inspectSettledMachine(ctx, k)
 	if err == nil {
 		err = h.saveAndRemove(ctx, machine)
+		k = machine.labelledKey() // the file of a successor has the name of the machine that it would have become
 	}
 
 	if err != nil && !isNotFound(err) {

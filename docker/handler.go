@@ -327,7 +327,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 
 	var all []target.Machine
 	for _, c := range found.Items {
-		key, ours := target.KeyOf(c.Labels)
+		key, ours := machineKeyOf(c.Labels, c.Names...)
 		if !ours || (domain != "" && key.Domain != domain) {
 			continue // labels of another program, or the engine ignored the filter
 		}

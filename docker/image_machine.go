@@ -26,6 +26,9 @@ import (
 // imageAgentFolder holds the agent in a machine that runs an unmodified image. No image has a folder with this name.
 const imageAgentFolder = "/.roboconf"
 
+// addressSuffix ends the name of the file with the fixed address of a machine.
+const addressSuffix = ".address"
+
 // sharedScope stands for the machine in the names and labels of volumes that machines share.
 const sharedScope = "/"
 
@@ -110,9 +113,9 @@ func (h *Handler) fixedAddress(ctx context.Context, e *Engine, networkName strin
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	addressFile := h.keptFile(k, ".address")
+	addressFile := h.keptFile(k, addressSuffix)
 	used := map[netip.Addr]bool{lastAddress(subnet): true}
-	files, _ := filepath.Glob(filepath.Join(filepath.Dir(addressFile), "*.address")) // the pattern is valid
+	files, _ := filepath.Glob(filepath.Join(filepath.Dir(addressFile), "*"+addressSuffix)) // the pattern is valid
 	for _, file := range files {
 		text, _ := os.ReadFile(file) // on an error, the address is assigned again
 		address, _ := netip.ParseAddr(string(text))

@@ -31,7 +31,7 @@ func (e *Engine) RunningMachines(ctx context.Context, domain, app string) (list 
 	filters := client.Filters{}.Add("label", target.LabelDomain+"="+domain)
 	found, err := e.api.ContainerList(ctx, client.ContainerListOptions{Filters: filters})
 	for _, c := range found.Items {
-		k, ours := target.KeyOf(c.Labels)
+		k, ours := machineKeyOf(c.Labels, c.Names...)
 		belongsToApp := ours && k.Domain == domain && k.App == app
 		if belongsToApp && c.State == container.StateRunning {
 			list = append(list, RunningMachine{Path: k.Scope, Container: c.ID, Image: c.ImageID})

@@ -69,7 +69,7 @@ func (s *stage) listMachines(ctx context.Context) (list []machineContainer, err 
 	filters := client.Filters{}.Add("label", target.LabelDomain+"="+s.app.Domain)
 	found, err := s.engine.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
 	for _, item := range found.Items {
-		if k, ours := target.KeyOf(item.Labels); ours && k.Domain == s.app.Domain && k.App == s.app.App {
+		if k, ours := machineKeyOf(item.Labels, item.Names...); ours && k.Domain == s.app.Domain && k.App == s.app.App {
 			c, err := s.engine.inspectMachine(ctx, k)
 			if err != nil {
 				return nil, err

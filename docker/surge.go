@@ -24,6 +24,11 @@ import (
 // labelSurgeOf holds the value of target.Spec.SurgeOf.
 const labelSurgeOf = "rbc.surge-of"
 
+// isTemporary reports whether a container is a temporary replica of an image.
+func (c machineContainer) isTemporary() bool {
+	return c.Config.Labels[labelSurgeOf] != "" || c.key != c.labelledKey()
+}
+
 // isTrial reports whether a container is a temporary replica that gets no requests, see model.DockerTrial.
 func (c machineContainer) isTrial() bool {
 	return c.Config.Labels[strings.TrimPrefix(model.DockerTrial, model.DockerLabelPrefix)] == "true"
@@ -154,7 +159,8 @@ func (c machineContainer) isMountedBelow(folder, name string) bool {
 
 // successorKey returns the key, without a generation, of the machines that get the written files of the container.
 func (c machineContainer) successorKey() target.Key {
-	return target.Key{Domain: c.key.Domain, App: c.key.App, Scope: cmp.Or(c.Config.Labels[labelSurgeOf], c.key.Scope)}
+	scope := cmp.Or(c.Config.Labels[labelSurgeOf], c.labelledKey().Scope)
+	return target.Key{Domain: c.key.Domain, App: c.key.App, Scope: scope}
 }
 
 // lockWritten keeps a machine and its temporary replicas from starting or stopping at the same time. Otherwise files
@@ -190,7 +196,7 @@ func (c machineContainer) findOriginal(ctx context.Context) (_ machineContainer,
 	filters := client.Filters{}.Add("label", target.LabelDomain+"="+c.key.Domain)
 	list, err := c.engine.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
 	for _, other := range list.Items {
-		key, ours := target.KeyOf(other.Labels)
+		key, ours := machineKeyOf(other.Labels, other.Names...)
 		want := c.successorKey()
 		want.Gen = key.Gen
 		if ours && key == want && other.State != container.StateCreated {

@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"io"
 	"io/fs"
@@ -19,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/patch/tree"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -66,12 +68,16 @@ func (c machineContainer) listWritten(ctx context.Context) (files, roots []strin
 		return nil, nil, err
 	}
 
-	diff, err := c.engine.api.ContainerDiff(ctx, c.ID, client.ContainerDiffOptions{})
 	var mounts []string
 	for _, m := range c.Mounts {
 		mounts = append(mounts, m.Destination)
 	}
 
+	if c.isUntouched(ctx, roots, mounts) {
+		return nil, roots, nil
+	}
+
+	diff, err := c.engine.api.ContainerDiff(ctx, c.ID, client.ContainerDiffOptions{})
 	for _, root := range roots {
 		files = append(files, changedDataFiles(diff.Changes, root+"/", mounts)...)
 		if c.isChangedFile(ctx, diff.Changes, root) {
@@ -85,6 +91,29 @@ func (c machineContainer) listWritten(ctx context.Context) (files, roots []strin
 	}
 
 	return files, roots, err
+}
+
+// isUntouched reports whether the agent of a container confirms that the program has written nothing below the roots.
+// That is much faster than the engine's list of changes. It returns false if the agent cannot be asked.
+func (c machineContainer) isUntouched(ctx context.Context, roots, mounts []string) bool {
+	created, err := time.Parse(time.RFC3339Nano, c.Created)
+	if err != nil || !c.State.Running || c.State.Paused {
+		return false
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+
+	query, _ := json.Marshal(tree.UntouchedQuery{Roots: roots, Mounts: mounts, Since: created}) // it cannot fail
+	stream, err := c.engine.runAgent(ctx, c.ID, tree.UntouchedFlag, string(query))
+	if err != nil {
+		return false
+	}
+	defer stream.Close()
+	defer context.AfterFunc(ctx, func() { _ = stream.Close() })()
+
+	var untouched bool
+	return json.NewDecoder(stream).Decode(&untouched) == nil && untouched
 }
 
 // isChangedFile reports whether the program has changed the copy of a single mounted file.
@@ -141,7 +170,7 @@ func (c machineContainer) saveWritten(ctx context.Context) error {
 	// The container has never run, so the volume still has the files of its predecessor.
 	case c.isTrial():
 		// A trial replica has served no requests.
-	case c.Config.Labels[labelSurgeOf] != "":
+	case c.isTemporary():
 		return c.handOverWritten(ctx)
 	case c.keepsWrittenFiles():
 		return c.withWrittenArchive(ctx, func(archive *io.SectionReader) error {
@@ -249,7 +278,7 @@ func (h *Handler) restoreWritten(ctx context.Context, c machineContainer) (resto
 	if c.isTrial() {
 		return false, c.fillTrial(ctx)
 	}
-	if !c.keepsWrittenFiles() || c.Config.Labels[labelSurgeOf] != "" {
+	if !c.keepsWrittenFiles() || c.isTemporary() {
 		return false, nil
 	}
 

@@ -62,6 +62,9 @@ type Spec struct {
 	// SurgeOf is the path of the machine for which this one is an extra replica during a rollout. It is "" for other
 	// machines.
 	SurgeOf string
+	// Successor is the path of the temporary replica whose container this machine takes over instead of getting a new
+	// one, or "". See model.DockerSuccessor.
+	Successor string
 }
 
 // Phase is the state of a machine.
