@@ -461,6 +461,10 @@ func (b *Harness) createMachine(e manager.CreateMachine) {
 	}
 
 	if reason == "" && !there {
+		if successor := Key(e.App, e.Successor); b.Agents[successor] != nil { // Its agent continues for this machine.
+			b.deliver(queuedEvent{successor, agent.Stopping{Reason: message.Shutdown}})
+		}
+
 		b.machines[key] = e.Gen
 		b.Boot(e.App, e.Path, fmt.Sprintf("boot-%d", e.Gen), nil)
 	}

@@ -18,6 +18,9 @@ type Machine struct {
 	Below     string
 	MachineID string // "" until the target reported it
 	SurgeOf   string // path of the original if the machine is a temporary replica
+	// Successor is the path of the temporary replica whose container this machine takes over, or "". That replica has
+	// the same Gen.
+	Successor string
 }
 
 // CreateMachine is an effect: request a machine from a target, report MachineCreated as soon as its id is known, then

@@ -152,6 +152,8 @@ type host struct {
 	// needsSetup is true from the request for the machine until its setup has succeeded. Heartbeats do not start the
 	// machine in the meantime.
 	needsSetup bool
+	// handedOver is true for a successor whose container now belongs to its original. See handover.go.
+	handedOver bool
 
 	// previousState is the state of the machine before its undeployment began.
 	previousState lifecycle.State

@@ -13,7 +13,7 @@ import (
 )
 
 // journalFormat is the current format version of journals. Older versions can still be decoded.
-const journalFormat = 17
+const journalFormat = 18
 
 // ErrNewer reports that a later version of the program wrote the data (MG-52).
 var ErrNewer = errors.New("a later version wrote it")
@@ -366,7 +366,7 @@ func (c *coder) codeNode(n *node) {
 func (c *coder) codeHost(h *host) {
 	codec.Number(c.Coder, &h.node)
 	c.Flags(&h.acquired, &h.creating, &h.setupFinished, &h.terminating, &h.querying,
-		&h.needsResend, &h.needsSetup, &h.hasPreviousModel, &h.awaitingReports, &h.aheadOfModel)
+		&h.needsResend, &h.needsSetup, &h.hasPreviousModel, &h.awaitingReports, &h.aheadOfModel, &h.handedOver)
 
 	for _, s := range []*string{&h.machineID, &h.address, &h.modelEpoch, &h.epoch, &h.corrID} {
 		c.Text(s)

@@ -167,7 +167,8 @@ func (m *Manager) appendImporters(
 
 // isReachable reports whether a machine has an agent that is not known to be silent.
 func (a *app) isReachable(hostIdx int32) bool {
-	return a.hosts[hostIdx].modelEpoch != "" && a.nodes[a.hosts[hostIdx].node].state == lifecycle.DeployedStarted
+	h := &a.hosts[hostIdx]
+	return h.modelEpoch != "" && !h.handedOver && a.nodes[h.node].state == lifecycle.DeployedStarted
 }
 
 // sendInternal sends a request on behalf of the manager itself, ahead of the queued messages. No client is told the
@@ -276,7 +277,7 @@ func (m *Manager) stopSoftware(a *app, hostIdx int32, hadImporters bool) *drain 
 	list := slices.DeleteFunc(a.agentScope(hostIdx)[1:], func(i int32) bool {
 		return !isRunningState(a.nodes[i].state) && a.nodes[i].state != lifecycle.Stopping
 	})
-	if len(list) == 0 {
+	if len(list) == 0 || h.handedOver { // after a handover, the software belongs to another machine
 		return nil
 	}
 

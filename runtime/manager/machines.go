@@ -40,9 +40,12 @@ func (m *Manager) createMachine(a *app, i int32) error {
 	h.corrID = m.corrID
 	h.needsSetup = m.settings.atLeast(formatSetup)
 
-	h.exportGen = max(h.exportGen, a.maxRemovedGen) + 1
+	h.exportGen = max(h.exportGen, a.maxRemovedGen, m.partnerGen(a, i)) + 1
 	if f, exists := m.findUnclaimed(a, n.host); exists {
 		h.machineGen = f.Gen // the target finds the machine by its generation
+	} else if successor, isReady := m.readySuccessor(a, i); isReady {
+		h.machineGen = a.hosts[successor].machineGen
+		m.beginHandover(a, successor)
 	} else {
 		h.machineGen = h.exportGen
 	}
@@ -69,6 +72,9 @@ func (a *app) describeMachine(hostIdx int32) Machine {
 	}
 	if n.surge {
 		machine.SurgeOf = n.copyOf
+	}
+	if successor, found := a.handedOverSuccessor(h.node); found {
+		machine.Successor = a.nodes[a.hosts[successor].node].path
 	}
 
 	if root := a.rootOf(h.node); root != h.node {
@@ -321,6 +327,8 @@ func (m *Manager) releaseMachine(a *app, hostIdx int32, cause undeployCause) {
 		m.markStray(a, hostIdx)
 	}
 
+	m.undeployHandedOver(a, h.node)
+
 	m.withdrawScope(a, hostIdx, h.exportGen, false)
 
 	if h.epoch != "" {
@@ -350,6 +358,7 @@ func (m *Manager) releaseMachine(a *app, hostIdx int32, cause undeployCause) {
 	h.protocol = 0
 	h.awaitingReports = false
 	h.aheadOfModel = false
+	h.handedOver = false
 
 	m.setDrain(a, hostIdx, nil)
 	a.markDatabasesLost(a.nodes[h.node].path, false)
@@ -556,7 +565,7 @@ func (m *Manager) countMissedHeartbeat(a *app, h *host) bool {
 		return false
 	}
 
-	if !m.online || m.brokerBlocked || m.messagesLate {
+	if !m.online || m.brokerBlocked || m.messagesLate || h.handedOver {
 		return false
 	}
 
@@ -620,6 +629,8 @@ func (m *Manager) handleMachineSeen(a *app, hostIdx int32, answer Running) {
 	countsAsDead := answer == NotRunning && (state == lifecycle.Problem || h.querying)
 
 	switch {
+	case h.handedOver:
+		// The target knows the container under the key of the original.
 	case state == lifecycle.Undeploying && h.drain != nil && answer == NotRunning: // nothing is left to stop
 		m.setDrain(a, hostIdx, nil)
 		m.continueTermination(a, hostIdx)

@@ -23,7 +23,7 @@ func (m *Manager) handleMessage(e *message.Envelope) {
 	}
 
 	i, ok := a.byPath[e.From.Scope]
-	if !ok || !a.nodes[i].isMachine {
+	if !ok || !a.nodes[i].isMachine || a.hostOf(i).handedOver {
 		return
 	}
 
@@ -430,7 +430,7 @@ func (a *app) agentTarget(hostIdx int32) message.Target {
 // isReady reports whether messages can be sent to the agent of a machine (LC-83).
 func (m *Manager) isReady(a *app, hostIdx int32) bool {
 	h := &a.hosts[hostIdx]
-	hasAgent := h.node >= 0 && h.modelEpoch != "" && !h.needsResend
+	hasAgent := h.node >= 0 && h.modelEpoch != "" && !h.needsResend && !h.handedOver
 	return m.online && hasAgent && a.nodes[h.node].state == lifecycle.DeployedStarted
 }
 

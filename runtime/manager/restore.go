@@ -93,7 +93,7 @@ func (m *Manager) handleRestored(ev Restored) {
 func (m *Manager) restoreHost(a *app, hostIdx int32) {
 	h := &a.hosts[hostIdx]
 	h.missedHeartbeats = 0
-	h.needsResend = h.modelEpoch != ""
+	h.needsResend = h.modelEpoch != "" && !h.handedOver
 	m.restoreSetup(a, hostIdx)
 
 	isInSetup := h.machineID != "" && !h.setupFinished && a.nodes[h.node].state == lifecycle.Deploying

@@ -103,7 +103,8 @@ func (w *rolloutWorld) Count(count func(i int32, age spec.Age, serves, runs bool
 			isStopRequested := open && !starts
 			restartWithdraws := n.restarting && open && !a.keepsExports(i)
 			stops := stopsWithParent || isStopRequested || restartWithdraws || a.awaitsOrderedStop(n.path)
-			serves := n.state == lifecycle.DeployedStarted && !stops && a.isReachable(n.host) && n.getsTraffic()
+			isAlive := a.isReachable(n.host) || a.hostOf(i).handedOver
+			serves := n.state == lifecycle.DeployedStarted && !stops && isAlive && n.getsTraffic()
 
 			mayStillRun := n.state != lifecycle.NotDeployed && (n.isMachine || isFailureOf(n.failure, lifecycle.Stop))
 			runs := starts || isRunningState(n.state) || n.state == lifecycle.Stopping || mayStillRun

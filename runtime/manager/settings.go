@@ -32,8 +32,9 @@ const (
 	formatLookahead                       // instances that are about to start count, and so do the turns of exporters
 	formatCalm                            // a plan holds no rule once all instances have been stable
 	formatReturns                         // importers confirm again after a silent exporter has returned
+	formatHandovers                       // a machine takes over the container of its successor; dropped questions are repeated
 
-	latestStepFormat = formatReturns
+	latestStepFormat = formatHandovers
 )
 
 // atLeast reports whether the current step is decided by the given format or a later one.
@@ -63,7 +64,7 @@ func (c *coder) codeSettings(s *settings) {
 	restored := s.takeover.Count > 0 // earlier versions refuse the record of such a deployment
 	c.Flags(&s.adopt, &s.pretend, &has[formatGuards], &has[formatSetup], &has[formatDrains], &has[formatBrakes],
 		&restored, &has[formatReplays], &s.engineRestarts,
-		&has[formatBarriers], &has[formatLookahead], &has[formatCalm], &has[formatReturns])
+		&has[formatBarriers], &has[formatLookahead], &has[formatCalm], &has[formatReturns], &has[formatHandovers])
 
 	for format := range latestStepFormat + 1 {
 		if c.Reading && has[format] {

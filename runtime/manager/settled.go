@@ -150,9 +150,16 @@ func (m *Manager) continueWaits() {
 	}
 
 	m.continueJobs()
-	m.continueTurns()
-	m.forEachDrain(m.continueDrain)
-	m.advanceRollouts()
+
+	// A step may have changed what an agent must know about jobs. Telling it drops its open question, which the waits
+	// then have to ask again.
+	for again := true; again; {
+		m.continueTurns()
+		m.forEachDrain(m.continueDrain)
+		m.advanceRollouts()
+
+		again = m.settings.atLeast(formatHandovers) && m.continueJobs()
+	}
 
 	if !m.questionAnswered {
 		return

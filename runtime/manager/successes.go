@@ -282,8 +282,9 @@ func (m *Manager) noteJobOperation(a *app, d Do) {
 	m.dirty = true
 }
 
-// continueJobs checks the successes against their databases, and tells the agents which successes are still valid.
-func (m *Manager) continueJobs() {
+// continueJobs checks the successes against their databases, and tells the agents which successes are still valid. It
+// reports whether it has sent any agent a message.
+func (m *Manager) continueJobs() (sent bool) {
 	for _, a := range m.appsWith(func(a *app) bool { return a.hadJobs || len(a.successes) > 0 }) {
 		var done []string
 		for _, path := range sortedKeys(a.successes) {
@@ -308,9 +309,12 @@ func (m *Manager) continueJobs() {
 			h := &a.hosts[hostIdx]
 			if !h.jobs.upToDate && h.protocol >= message.SyncProtocol && m.isReady(a, hostIdx) {
 				m.sendDoneJobs(a, hostIdx)
+				sent = sent || h.jobs.everSent
 			}
 		}
 	}
+
+	return sent
 }
 
 // isStandalone reports whether the exports of a job say nothing about other software, unlike the exports of a binding.

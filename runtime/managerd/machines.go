@@ -275,6 +275,7 @@ func (w *machineWorkers) resolveSpec(
 		ID:         m.MachineID,
 		Properties: maps.Clone(m.Properties),
 		SurgeOf:    m.SurgeOf,
+		Successor:  m.Successor,
 	}
 
 	if w.targets == nil {
