@@ -41,6 +41,10 @@ type simMachine struct {
 	touched       []*instance // instances that changed since the properties were checked
 	services      []*service
 	lastSerial    uint64 // last serial number given to a service
+	// takenFrom is the temporary replica whose container this machine has taken over, or nil. See handover.go.
+	takenFrom  *simMachine
+	handedOver bool     // whether another machine has taken over its container
+	continued  []string // the instances that have continued a process of takenFrom
 }
 
 // targetRule returns the profile's rule for the duration and the failures of a target operation on a machine.
@@ -64,6 +68,9 @@ func (w *World) simulateTargetOperation(c *client, act profile.Act, k eventKind,
 	}
 
 	took, fails := w.drawOutcome(t, c.path, act.String(), w.targetRule(c, act))
+	if c.machine.skipsForHandover(act) {
+		took, fails = 0, false
+	}
 	if fails {
 		arg |= failedArg
 	}
@@ -98,6 +105,7 @@ func (w *World) createMachine(e manager.CreateMachine) {
 	c := w.newClient(e.Path, nil)
 	c.machine = &simMachine{gen: e.Gen}
 	w.agents[e.Path] = c
+	w.beginHandover(c, e.Successor)
 	w.simulateTargetOperation(c, profile.Create, onCreated, 0)
 }
 
@@ -175,6 +183,9 @@ func (w *World) handleCreated(c *client, fails bool) {
 	}
 
 	c.machine.address = w.nextAddress()
+	if successor := c.machine.takenFrom; successor != nil {
+		c.machine.address = successor.address
+	}
 	c.machine.power = powerBooting
 	c.machine.boots = 1
 	c.machine.id = fmt.Sprintf("machine-%d", w.machineCount)

@@ -77,6 +77,11 @@ func (w *World) pushRelease(s scenario.Push) error {
 	want := plan.Want{App: w.files, Recipes: recipes, Start: true, Restart: true}
 	want.Replace, want.Overlap = w.machinesToReplace(s.Component, have)
 
+	want.Successors = map[string]bool{}
+	for machine := range want.Overlap {
+		want.Successors[machine] = true
+	}
+
 	p := plan.Make(want, have)
 	if p.Conflict != nil {
 		return ConflictError{p.Conflict}

@@ -108,6 +108,10 @@ func (w *World) drawRun(c *client, i *instance, r agent.Run) (run runningRecipe,
 	w.checkValues(i, r)
 	run = runningRecipe{id: r.ID, path: r.View.Path, op: r.Op, began: w.now, imports: r.View.Imports}
 	run.rule = w.options.Profile.Recipe(run.path, w.typeNamesOf(r.View.Component), r.Op)
+	if c.machine.continuesProcess(r) {
+		return run, timeResolution // A service must not report before its recipe has ended.
+	}
+
 	took, run.fails = w.drawOutcome(&i.recipes[r.Op], run.path, r.Op.String(), run.rule)
 
 	return run, w.applySlowdown(c, i, took)

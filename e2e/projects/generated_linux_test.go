@@ -124,6 +124,16 @@ from flask import Flask
 app = Flask(__name__)
 VERSION = "one"
 
+with psycopg2.connect(os.environ["DATABASE_URL"]) as db, db.cursor() as sql:
+    sql.execute("CREATE TABLE IF NOT EXISTS starts (version text); INSERT INTO starts VALUES (%s)", [VERSION])
+
+
+@app.get("/starts")
+def starts() -> str:
+    with psycopg2.connect(os.environ["DATABASE_URL"]) as db, db.cursor() as sql:
+        sql.execute("SELECT string_agg(version, ' ' ORDER BY version) FROM starts")
+        return sql.fetchone()[0]
+
 
 @app.get("/")
 def index() -> str:
@@ -140,6 +150,7 @@ def index() -> str:
 	out := p.checkEdits("app.py", "requirements.txt", pages,
 		"PIP_INDEX_URL="+noMirror, "PIP_EXTRA_INDEX_URL="+noMirror, "PIP_RETRIES=0")
 	p.expect(out, "built on Debian 13 with python3")
+	p.expect(p.get("/starts"), "^one two$") // the update has started the program once
 	p.checkExec()
 
 	p.environ = online

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
@@ -14,10 +15,14 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/runtime/plan/deployed"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/ingress"
+	"github.com/roboconf/workbench/runtime/plugin/program"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -35,6 +40,10 @@ type serviceFacts struct {
 	isBalanced     bool // A balancer would send requests to the replica.
 	// wantTrial is true if the service has clients, so that a replica is worth starting even if they cannot use it.
 	wantTrial bool
+	// needsOwnAddress is true if clients reach the service at a published port, or may remember its address.
+	needsOwnAddress bool
+	// isMovable is true if the running program does not depend on the path of its instance. See isMovable.
+	isMovable bool
 
 	storage storageFacts
 	// hasWrittenFiles is true if the program has written files outside of volumes, which its next container gets.
@@ -69,6 +78,7 @@ func (s *serviceFacts) addClients(callers plan.Callers, properties map[string]st
 	s.isBalanced = callers == plan.CallersFollow
 	s.getsRequests = proxied || (s.isBalanced && (onEngine || !publishes))
 	s.wantTrial = onEngine && mayTry && hasClients
+	s.needsOwnAddress = publishes || callers == plan.CallersByName
 }
 
 // overlapFor returns how a service is replaced.
@@ -102,6 +112,35 @@ func overlapFor(s serviceFacts) plan.Overlap {
 	return plan.OverlapOnRequest
 }
 
+// allowsSuccessor reports whether the temporary replica may stay as the container of the service, so that the new
+// version starts only once.
+func (s serviceFacts) allowsSuccessor() bool {
+	return overlapFor(s) == plan.OverlapServing && s.isMovable && !s.needsOwnAddress
+}
+
+// isMovable reports whether the program of an image can keep running when its instance gets another path. Scripts,
+// templates, the variables of Roboconf and random values all differ between the two instances.
+func isMovable(t *template.Template, component string, properties map[string]string) bool {
+	g := t.App.Graph
+	c := g.Component(component)
+	isRandom := func(v model.Variable) bool { return v.Random }
+	if g.Policy(component).Run != model.RunImage || slices.ContainsFunc(g.Exports(c), isRandom) {
+		return false
+	}
+
+	isCode := func(f message.File) bool {
+		return strings.HasPrefix(f.Name, "scripts/") || strings.HasPrefix(f.Name, "templates/")
+	}
+	for _, recipe := range managerd.RecipesOf(t) {
+		if slices.Contains(g.Supers(c), g.Component(recipe.Component)) && slices.ContainsFunc(recipe.Files, isCode) {
+			return false
+		}
+	}
+
+	p, err := program.Decode(properties[platform.VariablePrefix+program.Variable(component)])
+	return err == nil && !p.UsesOwnVariables()
+}
+
 // snapshotFolders returns the folders that a trial replica must not share with the running container. They include a
 // new volume if it is about to receive the files of that container.
 func (s serviceFacts) snapshotFolders() []string {
@@ -133,9 +172,10 @@ func (s serviceFacts) stopWarning() planline.Line {
 
 // overlapDecisions holds how each image of a plan is replaced, by the path of its machine.
 type overlapDecisions struct {
-	kinds     map[string]plan.Overlap
-	snapshots map[string][]string
-	warnings  map[string]planline.Line
+	kinds      map[string]plan.Overlap
+	successors map[string]bool // see plan.Want.Successors
+	snapshots  map[string][]string
+	warnings   map[string]planline.Line
 }
 
 // planOverlaps decides for each running image how it is replaced.
@@ -144,9 +184,10 @@ func (p *planner) planOverlaps(
 	replaced map[string]plan.Replacement, found writtenFilesCache,
 ) overlapDecisions {
 	result := overlapDecisions{
-		kinds:     map[string]plan.Overlap{},
-		snapshots: map[string][]string{},
-		warnings:  map[string]planline.Line{},
+		kinds:      map[string]plan.Overlap{},
+		successors: map[string]bool{},
+		snapshots:  map[string][]string{},
+		warnings:   map[string]planline.Line{},
 	}
 	if !p.Platform().Containers {
 		return result
@@ -185,7 +226,10 @@ func (p *planner) planOverlaps(
 		facts.hasWrittenFiles = written.moved && len(written.files) > 0
 		facts.storage = inspectStorage(ctx, p.capabilities.VolumeSearcher, spec, wanted[path], facts.surgeRequested)
 
+		facts.isMovable = isMovable(c.deployedFiles, st.Component, wanted[path])
+
 		result.kinds[path] = overlapFor(facts)
+		result.successors[path] = onEngine && facts.allowsSuccessor()
 		result.snapshots[path] = facts.snapshotFolders()
 		if !files.Live && !files.AtOnce { // Such plans start no replica anyway.
 			result.warnings[path] = facts.stopWarning()

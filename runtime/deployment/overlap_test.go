@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
@@ -93,6 +94,39 @@ func TestSuccessorStartsFirstUnlessADatabaseCouldGetTwoWriters(t *testing.T) {
 		if snapshots := strings.Join(facts.snapshotFolders(), ":"); got == plan.OverlapTrial &&
 			snapshots != tt.snapshots {
 			t.Errorf("%s: got the snapshots %q, want %q", name, snapshots, tt.snapshots)
+		}
+	}
+}
+
+func TestReplicaOnlyStaysIfNothingDependsOnTheOldContainer(t *testing.T) {
+	t.Parallel()
+
+	published := map[string]string{model.DockerPorts: "8080:80"}
+	for name, tt := range map[string]struct {
+		callers    plan.Callers
+		properties map[string]string
+		change     func(*serviceFacts)
+		want       bool
+	}{
+		"behind a balancer": {callers: plan.CallersFollow, want: true},
+		"a published port":  {callers: plan.CallersFollow, properties: published},
+		"proxied, and called by name": {
+			callers: plan.CallersByName, change: func(s *serviceFacts) { s.getsRequests = true },
+		},
+		"a recipe with scripts": {callers: plan.CallersFollow, change: func(s *serviceFacts) { s.isMovable = false }},
+		"written files":         {callers: plan.CallersFollow, change: func(s *serviceFacts) { s.hasWrittenFiles = true }},
+		"a database": {
+			callers: plan.CallersFollow, change: func(s *serviceFacts) { s.storage.exclusive = []string{"/data"} },
+		},
+	} {
+		facts := serviceFacts{isProgram: true, isMovable: true}
+		facts.addClients(tt.callers, tt.properties, true, true)
+		if tt.change != nil {
+			tt.change(&facts)
+		}
+
+		if got := facts.allowsSuccessor(); got != tt.want {
+			t.Errorf("%s: allowsSuccessor is %t", name, got)
 		}
 	}
 }

@@ -389,6 +389,7 @@ func (p *planner) computeSteps(
 ) plan.Plan {
 	w := wantedState(t, files.Wanted)
 	w.Overlap = overlaps.kinds
+	w.Successors = overlaps.successors
 	w.Snapshots = overlaps.snapshots
 	w.Replace = replaced
 	w.Untouched = untouched

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -158,6 +159,27 @@ func trialData(snapshots []string) map[string]string {
 	if len(snapshots) > 0 {
 		data[model.DockerSnapshots] = strings.Join(snapshots, ":")
 	}
+
+	return data
+}
+
+// canSucceed reports whether the temporary replica that a line adds for a machine becomes that machine. That needs a
+// single replica that is replaced without stages, because the weights of a stage belong to one instance.
+func (o *orderer) canSucceed(original *model.Instance, l rollout.Line) bool {
+	path := "/" + original.Name
+	if !o.want.Successors[path] || !o.willReplace(path) || l.Kind != rollout.Surge {
+		return false
+	}
+
+	hasStages := func(i *model.Instance) bool { return o.hasStages(i.Component) }
+	return o.countAfter[l.Subject] == 1 && !slices.ContainsFunc(original.Children, hasStages)
+}
+
+// successorData returns the data that make a replica the successor of a machine. Unlike other temporary replicas, it
+// has all the settings of that machine.
+func successorData(original, replica *model.Instance) map[string]string {
+	data := map[string]string{model.DockerSuccessor: "/" + replica.Name}
+	maps.Copy(data, original.Data)
 
 	return data
 }

@@ -68,6 +68,9 @@ type Want struct {
 	Untouched []string
 	// Overlap says, by path, which machines of images get a temporary replica first.
 	Overlap map[string]Overlap
+	// Successors has the paths of the machines that may take over the container of their temporary replica, so that
+	// the new version starts only once.
+	Successors map[string]bool
 	// Snapshots has, by the path of a machine, the folders that its trial replica must not share with it.
 	Snapshots map[string][]string
 	// Revisions has the revisions of secrets for the instances that are not in the files. The instances of App have

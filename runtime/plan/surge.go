@@ -66,7 +66,13 @@ func (o *orderer) addSurge(l rollout.Line) (instances int) {
 			decl.Data = trialData(o.want.Snapshots["/"+original.Name])
 		}
 
-		u := o.addUnit(unit{surgeOf: "/" + original.Name, reason: i18n.Raw(l.String())})
+		reason := i18n.Raw(l.String())
+		if machines == 1 && o.canSucceed(original, l) {
+			decl.Data = successorData(original, decl)
+			reason = i18n.Textf("it starts the new version, and then becomes %s", "/"+original.Name)
+		}
+
+		u := o.addUnit(unit{surgeOf: "/" + original.Name, reason: reason})
 		u.appendAddition(addition{decl: decl, reason: u.reason})
 		instances += o.countMatching(u.after, l.Subject)
 	}
