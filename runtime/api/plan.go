@@ -55,6 +55,9 @@ type Plan struct {
 	// Lines are the steps and notes for users, with their kinds.
 	Lines []planline.Line `json:"entries,omitempty"`
 
+	// Services summarizes the steps by service. An older manager leaves it out.
+	Services []ServiceChange `json:"services,omitempty"`
+
 	// Values are the variables that the plan changes. The plan's entries only mention the first few.
 	Values []ValueChange `json:"values,omitempty"`
 

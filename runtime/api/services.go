@@ -86,3 +86,27 @@ func (s Status) olderService(i, host Instance) (name, replica string) {
 
 	return strings.ToLower(i.Component), i.Path
 }
+
+// ServiceChangesVersion is the first Version whose plans have Services.
+const ServiceChangesVersion = 12
+
+// ServiceChange is what a plan does to a service.
+type ServiceChange struct {
+	Name     string        `json:"name"`
+	Job      bool          `json:"job,omitempty"` // the service runs to completion
+	Action   ServiceAction `json:"action"`        // create, update, scale, start or remove
+	Replicas int           `json:"replicas"`      // the number of replicas after the plan
+	Previous int           `json:"previous"`      // the number of replicas before the plan
+}
+
+// ServiceAction is the kind of a ServiceChange.
+type ServiceAction string
+
+// These are the actions. An update may also change the number of replicas.
+const (
+	ServiceCreate ServiceAction = "create"
+	ServiceUpdate ServiceAction = "update"
+	ServiceScale  ServiceAction = "scale"
+	ServiceStart  ServiceAction = "start"
+	ServiceRemove ServiceAction = "remove"
+)

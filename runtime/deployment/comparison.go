@@ -141,7 +141,7 @@ func (c Plan) hostUseLines() (fresh, allowed []planline.Line) {
 // costLines returns the plan lines about prices and quotas.
 func (c Plan) costLines() []planline.Line {
 	if c.unbilled {
-		return []planline.Line{planline.Notef("no new machine to pay for").About(planline.Cost)}
+		return []planline.Line{planline.Notef("no new machine to pay for").About(planline.Detail)}
 	}
 
 	lines := planline.Notes(c.expenseLines())

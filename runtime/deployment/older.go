@@ -54,7 +54,7 @@ func templateNotes(t *template.Template) (notes []planline.Line) {
 			}
 			line = baseImageLine(m[1], i18n.Textf("%s in place of %s, because no registry answers", base, m[3]))
 		} else if m := builtOnPattern.FindStringSubmatch(note); m != nil {
-			line = baseImageLine(m[1], i18n.Raw(m[2]))
+			line = baseImageLine(m[1], i18n.Raw(m[2])).About(planline.Detail)
 		}
 
 		notes = append(notes, line)

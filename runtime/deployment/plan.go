@@ -139,6 +139,10 @@ func (c Plan) Lines() (lines []planline.Line) {
 		lines = append(lines, c.stepLines()...)
 	}
 
+	for n, line := range known {
+		known[n].Topic = cmp.Or(line.Topic, planline.Detail)
+	}
+
 	lines = slices.Concat(lines, ports, volumes, known)
 	if c.Expenses != nil {
 		lines = append(lines, planline.Notes(c.Expenses.Bill.Details())...)

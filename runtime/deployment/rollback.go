@@ -49,7 +49,7 @@ func (p *planner) planRollback(c *Plan, files release.Choice) {
 	default:
 		c.rollsBack = true
 		c.Notes = append(slices.Clip(c.Notes),
-			planline.Notef("if this release fails, the manager rolls back to release %d", target))
+			planline.Notef("if this release fails, the manager rolls back to release %d", target).About(planline.Detail))
 	}
 }
 

@@ -105,6 +105,8 @@ func (c Plan) Summary() api.Plan {
 	}
 
 	c.dataLoss.RequireConsent(&p, c.environment)
+	p.Services = c.serviceChanges(p.Steps)
+
 	return p
 }
 

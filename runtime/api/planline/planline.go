@@ -14,7 +14,7 @@ import (
 // Line is a line of a plan or of its rehearsal.
 type Line struct {
 	Kind  Kind      `json:"kind"`            // note, warning, refusal, step, addition or preparation
-	Topic Topic     `json:"topic,omitempty"` // noInstances, machineDiffers, expiry, port, volume, visitors or cost
+	Topic Topic     `json:"topic,omitempty"` // noInstances, machineDiffers, expiry, port, volume, visitors, cost or detail
 	Path  string    `json:"path,omitempty"`  // the first instance that a step concerns
 	Text  i18n.Text `json:"text"`            // the whole line, including its sign or number
 	// RemovedBy is what removes the machines after an expiry: manager, clean or destroy.
@@ -50,6 +50,7 @@ const (
 	Volume         Topic = "volume"         // which volume a machine gets
 	Visitors       Topic = "visitors"       // what HTTP clients of the application notice
 	Cost           Topic = "cost"           // prices, the budget and quotas
+	Detail         Topic = "detail"         // nothing unusual or new, so a summary of the plan leaves it out
 )
 
 // Remover is what removes machines that have expired.
