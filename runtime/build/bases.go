@@ -99,7 +99,7 @@ func (j *job) pullBase(ctx context.Context, b dockerfile.Base) (available bool, 
 		return false, nil
 	}
 
-	err = j.engine.Pull(ctx, b.Image, j.Platform, j.progress)
+	err = j.engine.Pull(ctx, b.Image, j.Platform, j.output)
 	if err == nil || ctx.Err() != nil {
 		return err == nil, err
 	} else if docker.RegistryRefused(err) {

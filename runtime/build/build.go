@@ -74,11 +74,23 @@ type Request struct {
 	Allow func([]trust.Use) error
 	// Progress receives short progress lines. It may be called from any goroutine.
 	Progress func(i18n.Text)
+	// Output receives those lines that only show how far a build or a pull has come. If it is nil, Progress does.
+	Output func(i18n.Text)
 	// Observer is told how files reach the components. It may be nil.
 	Observer Observer
 	// Track receives each change in the build state of a component. It may be called from any goroutine, and may be
 	// nil.
 	Track func(component string, s State)
+}
+
+// output reports a line of the output of a build or a pull.
+func (q Request) output(text i18n.Text) {
+	if q.Output == nil {
+		q.Progress(text)
+		return
+	}
+
+	q.Output(text)
 }
 
 // State is the state of a component's build.

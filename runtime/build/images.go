@@ -333,7 +333,7 @@ func (p *project) getImage(ctx context.Context, e Engine, group []*component) (e
 		return nil
 	}
 
-	if err := e.Pull(ctx, c.image, c.platform, p.Progress); err != nil {
+	if err := e.Pull(ctx, c.image, c.platform, p.output); err != nil {
 		return i18n.Errorf("%s: the image %s is not on the engine, and could not be pulled; "+
 			"check its name, the network and docker login\n  | %w", c.keyPosition(image.KeyImage), c.image, err)
 	}
@@ -418,7 +418,7 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	}
 
 	if !j.skipped {
-		p.Progress(i18n.Textf("built %s in %.1f s", label, time.Since(begun).Seconds()))
+		p.output(i18n.Textf("built %s in %.1f s", label, time.Since(begun).Seconds()))
 	}
 
 	return nil

@@ -212,9 +212,25 @@ func (j *job) reuseImage(ctx context.Context, previousID string) (id string, err
 	return id, j.engine.Tag(ctx, id, j.tags(id))
 }
 
+// output reports a line of the output of the engine.
+func (j *job) output(text i18n.Text) {
+	if j.project.Output == nil {
+		j.progress(text)
+		return
+	}
+
+	j.project.Output(i18n.Textf("%s%s: %s", progressIndent, j.name(), text))
+}
+
+// name returns the first of the components that share the image.
+func (j *job) name() string {
+	first, _, _ := strings.Cut(j.label, ",")
+	return first
+}
+
 // buildWithMirrors runs the build b. If the recipe asks for it, the build uses the user's mirrors.
 func (j *job) buildWithMirrors(ctx context.Context, b docker.Build) (string, error) {
-	j.project.Progress(i18n.Textf("building %s", j.label))
+	j.project.output(i18n.Textf("building %s", j.label))
 
 	if j.useMirrors {
 		dir, err := os.MkdirTemp("", "roboconf-mirrors-")

@@ -279,7 +279,7 @@ func (j *job) runBuilder(ctx context.Context, b docker.Build) (string, error) {
 	}
 
 	if len(j.remainingSteps) == 0 || !j.isOffline() {
-		return j.engine.Build(ctx, b, j.tags, j.progress)
+		return j.engine.Build(ctx, b, j.tags, j.output)
 	}
 
 	if at := slices.IndexFunc(j.remainingSteps, func(l dockerfile.Left) bool { return l.Downloads }); at >= 0 {
@@ -289,7 +289,7 @@ func (j *job) runBuilder(ctx context.Context, b docker.Build) (string, error) {
 	b.Text, _ = dockerfile.PrefixRuns(b.Text, "", noRetries)
 	b.Replace = append([]string{noRetries, ""}, b.Replace...)
 
-	id, err := j.engine.Build(ctx, b, j.tags, j.progress)
+	id, err := j.engine.Build(ctx, b, j.tags, j.output)
 	if failed, ok := errors.AsType[*docker.BuildError](err); ok {
 		j.hints = append(j.hints, j.offlineHint(failed.Line))
 	}
