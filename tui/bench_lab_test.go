@@ -143,13 +143,25 @@ func (b *Bench) Compare(want *model.Application) {
 func (b *Bench) ProposeReload(ctx context.Context) (live.Plan, error) {
 	b.Reloads++
 	p, err := b.Propose(b.text)(ctx)
-	p.Same = b.Same
 	for _, path := range b.Outdated {
 		p.Steps = append(p.Steps, planline.Preparationf("restart %s", path))
 		p.Doable++
 	}
 
 	return p, err
+}
+
+// Reload applies the plan of ProposeReload, unless it needs a dialog.
+func (b *Bench) Reload(ctx context.Context, force bool, progress func(i18n.Text)) (live.Plan, bool, error) {
+	p, err := b.ProposeReload(ctx)
+	if b.Same && !force {
+		return live.Plan{}, false, err
+	}
+	if err != nil || p.Doable == 0 || p.Conflict || p.Untrusted || p.Undeploys || p.Restart != nil {
+		return p, false, err
+	}
+
+	return p, true, b.Accept(p)(ctx, progress)
 }
 
 // IsBehind reports whether the test has named outdated instances.

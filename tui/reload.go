@@ -230,7 +230,7 @@ func (rc *runController) reloadLab(cause reloadCause) {
 	}
 
 	rc.jobs.start("reloading", func(ctx context.Context, progress func(i18n.Text)) (err error) {
-		plan, applied, err = consent.Reload(ctx, lab, cause == reloadWanted, progress)
+		plan, applied, err = lab.Reload(ctx, cause == reloadWanted, progress)
 		return err
 	}, func(err error) {
 		if rc.lab != lab {

@@ -24,7 +24,7 @@ var helpGroups = []struct{ title, commands string }{
 	{"Run it on this host:", "up down bind image kit volume"},
 	{
 		"Run it in an environment, on hosts or in a cloud:",
-		"env push plan diff back destroy config secret trust login logout",
+		"env deploy push plan diff rollback destroy config secret trust login logout",
 	},
 	{
 		"Look at what runs, here or with --at ENVIRONMENT:",

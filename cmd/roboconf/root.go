@@ -119,7 +119,7 @@ func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	status := operate.StatusCommand(s, h)
 
 	deployed := []*cobra.Command{
-		operate.DownCommand(s, h), operate.DestroyCommand(s, h), up.BackCommand(s, h),
+		operate.DownCommand(s, h), operate.DestroyCommand(s, h),
 		operate.RulesCommand(s, h), operate.DriftCommand(s, h),
 		operate.HistoryCommand(s, h), operate.OrphansCommand(s, h), operate.CleanCommand(s, h),
 	}
@@ -135,8 +135,7 @@ func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 
 	ofFiles := []*cobra.Command{
 		authoring.CheckCommand(s, h), authoring.FmtCommand(s), authoring.InspectCommand(s), authoring.GraphCommand(s),
-		simulate.SimCommand(s, h), up.Command(s, h), up.PushCommand(s, h),
-		up.PlanCommand(s, h), up.DiffCommand(s, h), simulate.CalibrateCommand(s, h), operate.DoctorCommand(s, h),
+		simulate.SimCommand(s, h), simulate.CalibrateCommand(s, h), operate.DoctorCommand(s, h),
 		simulate.TestCommand(s, h),
 	}
 
@@ -151,6 +150,8 @@ func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	h.AcceptApplication(open)
 
 	return slices.Concat(deployed, operating, ofFiles, []*cobra.Command{
+		up.Command(s, h), up.DeployCommand(s, h), up.PushCommand(s, h), up.RollbackCommand(s, h),
+		up.PlanCommand(s, h), up.DiffCommand(s, h),
 		projects.InitCommand(s), projects.NewCommand(s), authoring.AddCommand(s), authoring.PackagesCommand(s, h),
 		authoring.ExplainCommand(s), workbench.LearnCommand(s, h), workbench.ClassCommand(s),
 		imaging.Command(s, h), kits.Command(s, h), operate.VolumeCommand(s, h), access.SecretCommand(s, h),

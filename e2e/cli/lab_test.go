@@ -31,6 +31,8 @@ import (
 	"github.com/roboconf/workbench/tui/lab"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/tuitest"
+	"github.com/roboconf/workbench/workflow"
+	"github.com/roboconf/workbench/workflow/workflowtest"
 )
 
 // driver controls a terminal whose lab is real.
@@ -89,7 +91,7 @@ func (p *driver) open(ctx context.Context, dir string, progress func(i18n.Text))
 		Attached: true, Broker: string(o.Broker), Beat: o.Beat, Grace: o.Grace,
 	}
 
-	in.Client, in.Disconnect = g.Connect()
+	in.Workflow, in.Disconnect = connectWorkflow(g)
 
 	var err error
 	p.run, err = lab.Open(ctx, in, progress)
@@ -100,6 +102,12 @@ func (p *driver) open(ctx context.Context, dir string, progress func(i18n.Text))
 	f, st, err := o.Host().FindManager(ctx, "", dir)
 	p.events = follow(p.t, f, st.Revision)
 	return p.run, err
+}
+
+// connectWorkflow returns the workflow of a lab without images, and the function that disconnects it.
+func connectWorkflow(g *server.Gateway) (*workflow.Workflow, func() error) {
+	c, disconnect := g.Connect()
+	return &workflow.Workflow{Client: c, Project: &workflowtest.Project{}}, disconnect
 }
 
 // leave ends the manager of a test that failed.
@@ -253,7 +261,7 @@ func TestLabOfAReleasedManager(t *testing.T) {
 	pid := u.managerPid(t, dir)
 	o := deployment.Options{Root: u.root, Platforms: clitest.Host(u.root).Platforms}
 	in := lab.Deployment{Manager: api.ManagerRequest{Keep: true, Known: true}}
-	in.Client, in.Disconnect = (&server.Gateway{Program: server.Program{Options: o}, Reference: dir}).Connect()
+	in.Workflow, in.Disconnect = connectWorkflow(&server.Gateway{Program: server.Program{Options: o}, Reference: dir})
 
 	run, err := lab.Open(clitest.Context(t), in, nil)
 	if err != nil {

@@ -46,7 +46,7 @@ func newUser(t testing.TB) *user {
 	u := &user{
 		program: e2e.Program(t, "roboconf"),
 		root:    filepath.Join(state, "roboconf", "sites"),
-		env:     []string{"XDG_STATE_HOME=" + state},
+		env:     []string{"XDG_STATE_HOME=" + state, clitest.Events},
 	}
 
 	t.Cleanup(func() { clitest.Sweep(t, u.root, state) })

@@ -4,7 +4,7 @@
 //
 //   - The terminal applies a plan only through an Approval, which holds exactly the reviewed plan.
 //   - An Approval comes from the answer to a Dialog that has all lines of the plan, or from an earlier agreement: the
-//     user accepted the same lines, chose an empty lab, uses live reload, or changes a simulation without a rollout.
+//     user accepted the same lines, chose an empty lab, or changes a simulation without a rollout.
 //   - No earlier agreement covers a plan that undeploys something or uses the host in a new way.
 //   - A plan with a conflict or without a doable step is never approved.
 //   - A Review gives at most one Approval. The plan that replaces an outdated one inherits no agreement.
@@ -12,7 +12,6 @@ package consent
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -150,36 +149,4 @@ func (a *Approval) Outdated(restarted bool) Request {
 	}
 
 	return q
-}
-
-// Reloader is the part of live.Lab that live reload needs.
-type Reloader interface {
-	Acceptor
-	ProposeReload(context.Context) (live.Plan, error)
-}
-
-// maxReloadAttempts is how many times a reload is planned if the lab keeps changing between planning and execution.
-const maxReloadAttempts = 3
-
-// Reload plans a live reload, and applies it unless it needs a Review. Without force, the plan is empty if the lab
-// already has the saved files. Reload can be slow.
-func Reload(
-	ctx context.Context, lab Reloader, force bool, progress func(i18n.Text),
-) (p live.Plan, applied bool, err error) {
-	for range maxReloadAttempts {
-		p, err = lab.ProposeReload(ctx)
-		if p.Same && !force {
-			return live.Plan{}, false, err
-		}
-		if err != nil || !isHarmless(p) || p.Restart != nil {
-			return p, false, err
-		}
-
-		err = (&Approval{plan: p}).Apply(lab)(ctx, progress)
-		if !errors.Is(err, live.ErrOtherPlan) {
-			break
-		}
-	}
-
-	return p, true, err
 }

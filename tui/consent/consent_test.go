@@ -29,10 +29,6 @@ type fakeLab struct {
 	names []string // one for each plan that it got
 }
 
-func (l *fakeLab) ProposeReload(context.Context) (live.Plan, error) {
-	return l.plans[len(l.names)], nil
-}
-
 func (l *fakeLab) Accept(live.Plan) live.Work {
 	return func(ctx context.Context, _ func(i18n.Text)) error {
 		l.names = append(l.names, api.CallerOf(ctx).Confirmed)
@@ -140,29 +136,6 @@ func TestWarningsOfARolloutComeFirst(t *testing.T) {
 	got := planline.Strings(NewReview(Request{}, p, runningLab).Show([]i18n.Text{"table"}).Lines)
 	if want := []string{"risk", "+ a", "table", "", "note"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-func TestReload(t *testing.T) {
-	plain := planWith()
-	same := live.Plan{Doable: 1, Same: true}
-	for name, tt := range map[string]struct {
-		plans          []live.Plan
-		force, applied bool
-		tries          int
-	}{
-		"harmless":        {[]live.Plan{plain}, false, true, 1},
-		"same files":      {[]live.Plan{same}, false, false, 0},
-		"forced":          {[]live.Plan{same}, true, true, 1},
-		"untrusted":       {[]live.Plan{{Doable: 1, Untrusted: true}}, true, false, 0},
-		"becomes harmful": {[]live.Plan{plain, {Doable: 1, Undeploys: true}}, false, false, 1},
-		"always outdated": {slices.Repeat([]live.Plan{plain}, 9), false, true, maxReloadAttempts},
-	} {
-		lab := &fakeLab{plans: tt.plans}
-		if _, applied, _ := Reload(t.Context(), lab, tt.force, nil); applied != tt.applied ||
-			len(lab.names) != tt.tries {
-			t.Errorf("%s: applied is %t after %d tries", name, applied, len(lab.names))
-		}
 	}
 }
 

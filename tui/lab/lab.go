@@ -25,6 +25,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plan/deployed"
 	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/workflow"
 )
 
 // Run is a deployment that the terminal shows. It has a copy of the manager's state, so that no method on the
@@ -32,6 +33,7 @@ import (
 // called on that loop.
 type Run struct {
 	client       *client.Client
+	workflow     *workflow.Workflow
 	deployment   Deployment
 	status       api.Status // the status when the run was opened
 	startTime    time.Time
@@ -39,10 +41,9 @@ type Run struct {
 	goroutines   sync.WaitGroup
 	requests     chan func(context.Context) error // from the event loop, executed in order
 	stateChanged chan struct{}                    // has a value after state was replaced
-	buildSlot    chan struct{}                    // has a value while images are built
 	afterEnd     func(func()) (stop func() bool)  // calls a function when the run ends
 	finishOnce   sync.Once
-	session      Saves // nil in an environment
+	session      workflow.Saves // nil in an environment
 	// tunnel opens the tunnel to the console on its first call. The tunnel is closed when the run ends.
 	tunnel func() (*client.Tunnel, error)
 	// failedAt has the time of the last failure in the timeline, by path. Only followEvents uses it.
@@ -84,9 +85,9 @@ type Run struct {
 
 var _ live.Lab = (*Run)(nil)
 
-// Deployment is the connection to a deployment that a run shows, with the functions that build and send its images.
+// Deployment is the connection to a deployment that a run shows.
 type Deployment struct {
-	Client     *client.Client
+	Workflow   *workflow.Workflow
 	Disconnect func() error
 	Manager    api.ManagerRequest
 	Shell      []string // the command line of roboconf shell, up to the path
@@ -100,20 +101,6 @@ type Deployment struct {
 	SourceDiffers func(context.Context, api.Origin) bool
 	// Changes reads what the environment changes in the model; nil on this host.
 	Changes func() Change
-	// Build builds or pulls the images of the saved files, before a plan is made for them; it may be nil.
-	Build func(ctx context.Context, progress func(i18n.Text)) error
-	// TrackBuilds makes Build report the state of each component; it may be nil.
-	TrackBuilds func(report func(component string, s live.BuildState))
-	// Watch starts a paused session that follows the saves in the project; it may be nil.
-	Watch func(ctx context.Context, report func(present.Save)) Saves
-	// Restore undoes what saves have copied, before a rollback to a release; it may be nil.
-	Restore func(ctx context.Context, p api.Plan, progress func(i18n.Text)) error
-	// Push sends the built images to the registry of a cluster, before their plan is applied; it may be nil.
-	Push func(ctx context.Context, progress func(i18n.Text)) error
-	// PlanBack gets the plan of a rollback, and sends the images that the server has lost again; it may be nil.
-	PlanBack func(ctx context.Context, q api.PlanQuery, progress func(i18n.Text)) (api.Plan, error)
-	// ShareKeys sends the manager the missing secrets that are keys of sealed values; it may be nil.
-	ShareKeys func(ctx context.Context, missing []string) error
 	// Reopen opens the deployment again, with another manager.
 	Reopen func(ctx context.Context, q api.ManagerRequest, progress func(i18n.Text)) (live.Lab, error)
 }
@@ -122,7 +109,8 @@ type Deployment struct {
 // application.
 func Open(ctx context.Context, d Deployment, progress func(i18n.Text)) (*Run, error) {
 	r := &Run{
-		client:       d.Client,
+		client:       d.Workflow.Client,
+		workflow:     d.Workflow,
 		deployment:   d,
 		startTime:    time.Now(),
 		reasons:      map[string]i18n.Text{},
@@ -154,7 +142,6 @@ func Open(ctx context.Context, d Deployment, progress func(i18n.Text)) (*Run, er
 
 	following, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	r.cancel = cancel
-	r.buildSlot = make(chan struct{}, 1)
 	r.afterEnd = func(f func()) func() bool { return context.AfterFunc(following, f) }
 	r.tunnel = sync.OnceValues(func() (*client.Tunnel, error) { return r.client.OpenTunnel(following) })
 
@@ -172,12 +159,8 @@ func Open(ctx context.Context, d Deployment, progress func(i18n.Text)) (*Run, er
 		return nil, errors.Join(err, d.Disconnect())
 	}
 
-	if d.TrackBuilds != nil {
-		d.TrackBuilds(r.setBuild)
-	}
-
-	if d.Watch != nil {
-		r.session = d.Watch(following, r.recordSave)
+	if r.workflow.Destination.IsLab() {
+		r.session = r.workflow.Project.WatchSaves(following, r.recordSave)
 		r.goroutines.Go(func() {
 			<-following.Done()
 			r.session.Close()

@@ -4,16 +4,14 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/planline"
-	"github.com/roboconf/workbench/runtime/status"
 	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/workflow"
 )
 
 // Propose returns a function that makes the plan from the deployment to its files, which must be saved.
@@ -47,103 +45,58 @@ func (r *Run) ProposeBack(ctx context.Context, release int) (live.Plan, error) {
 }
 
 func (r *Run) propose(ctx context.Context, q api.PlanQuery) (live.Plan, error) {
-	p, err := r.buildAndPlan(ctx, q)
+	p, err := r.plan(ctx, q)
 	if err != nil {
 		return live.Plan{}, err
 	}
 
-	plan := r.toLivePlan(p, q)
-	r.addRehearsal(ctx, p, &plan, q.Back && !plan.Ordered)
-	return plan, nil
+	return r.toLivePlan(p), nil
 }
 
-// addRehearsal adds the result of a simulation to a plan. Errors are ignored, because the plan does not depend on it.
-// If quick is set, only the effect on HTTP clients is simulated.
-func (r *Run) addRehearsal(ctx context.Context, p api.Plan, plan *live.Plan, quick bool) {
-	if query, wanted := p.RehearsalIn(r.status.Environment); wanted && p.Blocked() == nil {
-		query.Quick = query.Quick || quick
-		if rehearsal, err := client.Get(ctx, r.client, api.GetRehearsal, query); err == nil {
-			plan.SetRehearsal(rehearsal)
-		}
-	}
+// plan builds the images and returns the plan for a query.
+func (r *Run) plan(ctx context.Context, q api.PlanQuery) (workflow.Proposal, error) {
+	ctx, end := r.beginBuild(ctx)
+	defer end()
+
+	return r.workflow.Plan(ctx, workflow.Request{PlanQuery: q}, r.observer(r.reportProgress))
 }
 
-// buildAndPlan builds the images and returns the plan for a query. A rollback needs no build, because its release has
-// the images.
-func (r *Run) buildAndPlan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
-	if r.deployment.PlanBack != nil && q.Back {
-		return r.deployment.PlanBack(ctx, q, r.reportProgress)
-	}
-
-	if r.deployment.Build != nil && !q.Back {
-		if err := r.buildImages(ctx); err != nil {
-			return api.Plan{}, err
-		}
-	}
-
-	return client.Get(ctx, r.client, api.GetPlan, q)
-}
-
-// buildImages builds or pulls the images. Builds run one at a time, because an older build must not replace the result
-// of a newer one.
-func (r *Run) buildImages(ctx context.Context) error {
+// beginBuild returns a context that is also cancelled when the run ends. end must be called after the build.
+func (r *Run) beginBuild(ctx context.Context) (_ context.Context, end func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer r.afterEnd(cancel)()
+	stop := r.afterEnd(cancel)
 
-	select {
-	case r.buildSlot <- struct{}{}:
-		defer func() { <-r.buildSlot }()
-	case <-ctx.Done():
-		return ctx.Err()
+	return ctx, func() {
+		stop()
+		cancel()
+		r.setBuilding(false)
 	}
-
-	defer r.setBuilding(false)
-
-	return r.deployment.Build(ctx, func(text i18n.Text) {
-		r.reportProgress(text.Mask(strings.TrimSpace))
-		r.setBuilding(true)
-	})
-}
-
-func (r *Run) setBuilding(building bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.isBuilding != building {
-		r.isBuilding = building
-		r.markChanged()
-	}
-}
-
-// shareKeys sends the manager the keys with which it decrypts the sealed values of a plan.
-func (r *Run) shareKeys(ctx context.Context, p api.Plan) error {
-	if r.deployment.ShareKeys == nil {
-		return nil
-	}
-	return r.deployment.ShareKeys(ctx, p.Missing)
-}
-
-// proposal is a plan with the query that it answers.
-type proposal struct {
-	api.Plan
-	query api.PlanQuery
 }
 
 // toLivePlan converts a plan for the terminal. It returns the zero plan if there is nothing to do.
-func (r *Run) toLivePlan(p api.Plan, q api.PlanQuery) live.Plan {
+func (r *Run) toLivePlan(p workflow.Proposal) live.Plan {
+	q := p.Request.PlanQuery
 	plan := live.Plan{
 		Steps:     p.Lines,
 		Doable:    p.Doable,
 		Undeploys: p.Destroys > 0,
 		Untrusted: len(p.Untrusted) > 0,
 		Back:      q.Back,
-		Confirm:   p.Confirm,
 		Ordered:   p.Phases > 0,
 		Conflict:  p.Conflict != nil,
 		AtOnce:    q.AtOnce,
-		Own:       proposal{p, q},
+		Own:       p,
 	}
 
+	if p.NeedsName() {
+		plan.Confirm = p.Confirm
+	}
+	if q.Live { // an upgrade in place is what the user expects of a reload
+		plan.Undeploys = p.Removes()
+	}
+	if p.Rehearsal != nil {
+		plan.SetRehearsal(*p.Rehearsal)
+	}
 	if p.Version != nil {
 		plan.Release = p.Version.Release
 	}
@@ -160,16 +113,16 @@ func (r *Run) toLivePlan(p api.Plan, q api.PlanQuery) live.Plan {
 		return plan
 	}
 
-	if first, ok := present.ManagerStep(p); ok {
+	if first, ok := present.ManagerStep(p.Plan); ok {
 		plan.Steps = slices.Concat([]planline.Line{first}, plan.Steps)
 		plan.Doable = p.Doable + 1
-	} else if p.Empty || (p.Rollout != nil && p.Rollout.State == status.RolloutRunning) { // no step is needed
+	} else if p.Empty || p.FollowsRollout() { // no step is needed
 		return live.Plan{}
 	}
 
 	if p.RestartsManager() {
 		plan.Restart = func(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
-			return r.reopen(ctx, proposal{p, q}, progress)
+			return r.reopen(ctx, p, progress)
 		}
 	}
 
@@ -177,67 +130,52 @@ func (r *Run) toLivePlan(p api.Plan, q api.PlanQuery) live.Plan {
 }
 
 // reopen opens the deployment again, with the manager that a plan needs. The caller must have left the run before.
-func (r *Run) reopen(ctx context.Context, p proposal, progress func(i18n.Text)) (live.Lab, error) {
-	q := r.deployment.Manager
+func (r *Run) reopen(ctx context.Context, p workflow.Proposal, progress func(i18n.Text)) (live.Lab, error) {
+	q := p.Request.ManagerRequest(r.deployment.Manager)
 	q.Keep = false
-	q.Known = p.query.Back
-	q.Back = p.query.Back
-	q.Restart = p.query.Restart
 	q.Shown = p.Digest
-	q.AtOnce = p.query.AtOnce
-	q.FreePorts = p.query.FreePorts
-	q.Release = p.query.Release
 
-	next, err := r.deployment.Reopen(ctx, q, progress)
-	if errors.Is(err, api.ErrOtherPlan) {
-		err = live.ErrOtherPlan
-	}
-
-	return next, err
+	next, err := r.deployment.Reopen(approvalOf(ctx, p).AddTo(ctx, p), q, progress)
+	return next, convertError(err)
 }
 
 // Accept returns the work that applies a plan of Propose. If the plan would be different now, nothing is changed, and
 // the work returns live.ErrOtherPlan.
 func (r *Run) Accept(accepted live.Plan) live.Work {
 	return func(ctx context.Context, progress func(i18n.Text)) error {
-		p := accepted.Own.(proposal)
-		if err := r.shareKeys(ctx, p.Plan); err != nil {
-			return err
-		}
+		p := accepted.Own.(workflow.Proposal)
+		observe := r.observer(progress)
 
-		if r.deployment.Restore != nil && p.query.Back {
-			if err := r.deployment.Restore(ctx, p.Plan, progress); err != nil {
-				return err
+		progress(firstStepText(accepted.Steps))
+
+		receipt, err := r.workflow.Submit(ctx, p, approvalOf(ctx, p), dialogAnswers{}, observe)
+		revision := receipt.Revision
+
+		// Views show a rollout with phases, and the next plan may replace it.
+		if err == nil && receipt.Release != 0 && !p.Request.Live && !accepted.Ordered {
+			var outcome workflow.Outcome
+			outcome, err = r.workflow.Follow(ctx, receipt.Release, workflow.UntilRolledOut, observe)
+			revision = max(revision, outcome.Status.Revision)
+			if err == nil {
+				err = outcome.Err()
 			}
-		}
-
-		if r.deployment.Push != nil && !p.query.Back {
-			if err := r.deployment.Push(ctx, progress); err != nil {
-				return err
-			}
-		}
-
-		if p.RestartsManager() {
-			if err := r.client.AwaitAgents(ctx, progress); err != nil {
-				return err
-			}
-		}
-
-		q := api.ApplyRequest{PlanQuery: p.query, Approval: api.Approval{Shown: p.Digest}, Revision: true}
-		q.Detach = q.Live || accepted.Ordered // views show the rollout, and the next plan replaces it
-
-		if accepted.Untrusted {
-			q.Trust = p.HostUses
-		}
-
-		progress(i18n.Textf("doing %s", accepted.Steps[max(0, slices.IndexFunc(accepted.Steps, planline.Line.IsStep))]))
-
-		revision, err := r.client.Apply(ctx, q, progress)
-		if errors.Is(err, api.ErrOtherPlan) {
-			return live.ErrOtherPlan
 		}
 
 		r.awaitState(ctx, revision) // otherwise the state before the plan could be mistaken for its result
-		return err
+		return convertError(err)
 	}
+}
+
+// firstStepText says that the first step of a plan has begun.
+func firstStepText(steps []planline.Line) i18n.Text {
+	return i18n.Textf("doing %s", steps[max(0, slices.IndexFunc(steps, planline.Line.IsStep))])
+}
+
+// convertError replaces the error for an outdated plan by the one that the terminal knows.
+func convertError(err error) error {
+	if errors.Is(err, api.ErrOtherPlan) {
+		return live.ErrOtherPlan
+	}
+
+	return err
 }

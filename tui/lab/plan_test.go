@@ -12,7 +12,19 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/workflow"
+	"github.com/roboconf/workbench/workflow/workflowtest"
 )
+
+// newTestRun returns a run of a lab whose manager is a function.
+func newTestRun(manager client.Transport) *Run {
+	c := &client.Client{Transport: manager}
+	return &Run{
+		client:   c,
+		workflow: &workflow.Workflow{Client: c, Project: &workflowtest.Project{}},
+		afterEnd: func(func()) func() bool { return func() bool { return true } },
+	}
+}
 
 // A plan names what the manager has to get. It gets nothing for a plan that is only shown, or that is outdated.
 func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
@@ -45,7 +57,7 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 			return err
 		}
 
-		r := &Run{client: &client.Client{Transport: func(_ context.Context, r client.Request, take client.Take) error {
+		r := newTestRun(func(_ context.Context, r client.Request, take client.Take) error {
 			if q, ok := r.Parameters.(*api.ApplyRequest); ok {
 				return approve(q.Approval)
 			} else if r.Endpoint != api.GetPlan.Endpoint && r.Endpoint != api.GetRehearsal.Endpoint { // both only read
@@ -53,7 +65,7 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 			}
 			text, _ := json.Marshal(p)
 			return take(text)
-		}}}
+		})
 
 		r.deployment.Reopen = func(_ context.Context, q api.ManagerRequest, _ func(i18n.Text)) (live.Lab, error) {
 			return nil, approve(q.Approval)
@@ -92,7 +104,7 @@ func TestRefusedPlanHasNoStep(t *testing.T) {
 
 	p.Retargeted = true
 
-	if plan := new(Run).toLivePlan(p, api.PlanQuery{}); plan.Doable != 0 ||
+	if plan := new(Run).toLivePlan(workflow.Proposal{Plan: p}); plan.Doable != 0 ||
 		plan.Restart != nil || len(plan.Steps) != 2 {
 		t.Errorf("%+v", plan)
 	}
@@ -101,7 +113,7 @@ func TestRefusedPlanHasNoStep(t *testing.T) {
 // A conflict has no step. The plan that applies it at once is rehearsed also in a lab, and no job waits for its end.
 func TestConflictThenAtOnce(t *testing.T) {
 	var applied api.ApplyRequest
-	r := &Run{client: &client.Client{Transport: func(_ context.Context, r client.Request, take client.Take) error {
+	r := newTestRun(func(_ context.Context, r client.Request, take client.Take) error {
 		var answer any = api.Rehearsal{Phases: []api.RehearsedPhase{{Number: 1}}}
 		switch q := r.Parameters.(type) {
 		case *api.ApplyRequest:
@@ -125,7 +137,7 @@ func TestConflictThenAtOnce(t *testing.T) {
 
 		text, _ := json.Marshal(answer)
 		return take(text)
-	}}}
+	})
 
 	if p, err := r.Propose(nil)(t.Context()); err != nil || !p.Conflict ||
 		p.Doable != 0 || p.Steps[0].String() != "no rollout" {

@@ -23,7 +23,7 @@ func (r *Run) Releases(ctx context.Context) ([]api.Release, error) {
 func (r *Run) Diff(ctx context.Context, release int) (api.Diff, error) {
 	q := api.DiffQuery{Release: release}
 	if release == 0 {
-		p, err := r.buildAndPlan(ctx, api.PlanQuery{})
+		p, err := r.plan(ctx, api.PlanQuery{})
 		if err != nil {
 			return api.Diff{}, err
 		}
@@ -36,7 +36,7 @@ func (r *Run) Diff(ctx context.Context, release int) (api.Diff, error) {
 // IsBehind reports whether the saved files are known to differ from the last release. It neither builds nor changes
 // anything.
 func (r *Run) IsBehind(ctx context.Context) bool {
-	p, err := client.Get(ctx, r.client, api.GetPlan, api.PlanQuery{Restart: true, Live: true})
+	p, err := client.Get(ctx, r.client, api.GetPlan, reloadQuery)
 	if api.Arg(err, api.ArgUnbuilt) != "" || (err == nil && !p.Same && !p.Empty) {
 		return true
 	}

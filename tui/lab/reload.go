@@ -2,39 +2,65 @@ package lab
 
 import (
 	"context"
+	"errors"
 	"reflect"
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/workflow"
 )
+
+// reloadQuery asks for the plan of a live reload.
+var reloadQuery = api.PlanQuery{Restart: true, Live: true}
 
 // ProposeReload makes the plan of a live reload for the saved files, and records which instances it upgrades, so that
 // views can mark them.
 func (r *Run) ProposeReload(ctx context.Context) (live.Plan, error) {
-	q := api.PlanQuery{Restart: true, Live: true}
-	p, err := r.buildAndPlan(ctx, q)
+	p, err := r.plan(ctx, reloadQuery)
 	if err != nil {
 		return live.Plan{}, err
 	}
 
-	r.setUnapplied(upgradesOf(p))
-	reload := r.toLivePlan(p, q)
-	reload.Same = p.Same
-	reload.Undeploys = slices.ContainsFunc(p.Steps, func(s api.Step) bool {
-		return s.Loss != "" || (s.Destroy && s.Do != plan.Stop.String() && upgradeOf(s) == message.UpToDate)
-	})
+	r.setUnapplied(upgradesOf(p.Plan))
+	return r.toLivePlan(p), nil
+}
 
-	if p.Destroys > 0 {
-		r.addRehearsal(ctx, p, &reload, true)
+// Reload applies the saved files to the lab, or returns the plan that the user must see first.
+func (r *Run) Reload(ctx context.Context, force bool, progress func(i18n.Text)) (p live.Plan, applied bool, err error) {
+	ctx, end := r.beginBuild(ctx)
+	defer end()
+
+	show := r.observer(r.reportProgress)
+	observe := func(e workflow.Event) {
+		show(e)
+
+		if planned, ok := e.(workflow.Planned); ok {
+			r.setUnapplied(upgradesOf(planned.Proposal.Plan))
+			p = r.toLivePlan(planned.Proposal)
+			if p.Doable > 0 {
+				progress(firstStepText(p.Steps))
+			}
+		}
 	}
 
-	return reload, nil
+	result, err := r.workflow.Reload(ctx, workflow.Request{PlanQuery: reloadQuery}, force, deferredAnswers{}, observe)
+
+	switch {
+	case errors.Is(err, errNeedsDialog), errors.Is(err, api.ErrBlocked):
+		return p, false, nil
+	case !result.Began:
+		return live.Plan{}, false, convertError(err)
+	}
+
+	r.awaitState(ctx, result.Revision)
+	return p, true, convertError(err)
 }
 
 // upgradeOf returns the in-place upgrade that a step performs, or UpToDate for other steps.

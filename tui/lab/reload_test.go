@@ -64,7 +64,7 @@ func TestFailureIsNotedOnce(t *testing.T) {
 // A save restarts without a question, unless that can lose data. The question begins with what visitors will see.
 func TestReloadAsksBeforeALoss(t *testing.T) {
 	for _, loss := range []string{"", "another database"} {
-		r := &Run{client: &client.Client{Transport: func(_ context.Context, r client.Request, take client.Take) error {
+		r := newTestRun(func(_ context.Context, r client.Request, take client.Take) error {
 			text, _ := json.Marshal(api.Plan{
 				Doable: 1, Destroys: 1,
 				Steps: []api.Step{{Do: "restart", Destroy: true, Loss: i18n.Raw(loss)}},
@@ -75,7 +75,7 @@ func TestReloadAsksBeforeALoss(t *testing.T) {
 			}
 
 			return take(text)
-		}}}
+		})
 
 		if p, err := r.ProposeReload(t.Context()); err != nil ||
 			p.Undeploys != (loss != "") || p.Timeline.Visitor == nil {

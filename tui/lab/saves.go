@@ -9,15 +9,6 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// Saves copies the saved files of a project into the containers of its lab. Only Close may take long.
-type Saves interface {
-	Pause(bool)
-	FollowsSources() bool
-	Yields() i18n.Text
-	Migrate()
-	Close()
-}
-
 var _ live.Saver = (*Run)(nil)
 
 // recordSave reports the outcome of a save, and queues it for FollowSaves.

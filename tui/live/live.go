@@ -69,6 +69,9 @@ type Lab interface {
 	// Plan.Undeploys ignores these upgrades. Later views mark the instances as outdated. ProposeReload and the Accept
 	// of its plan can be slow, and both may be called outside of the event loop.
 	ProposeReload(ctx context.Context) (Plan, error)
+	// Reload applies the saved files, unless the user must see their plan first; it then returns that plan, and applied
+	// is false. Without force, it does nothing if the lab already has the saved files. It can be slow.
+	Reload(ctx context.Context, force bool, progress func(i18n.Text)) (p Plan, applied bool, err error)
 	// Leave closes the lab and keeps its machines running. They are found again when the lab is opened the next time.
 	Leave() Work
 }
@@ -161,8 +164,6 @@ type Plan struct {
 	// known.
 	Back    bool
 	Release int
-	// Same reports that the saved files have not changed since they were last applied.
-	Same bool
 	// WithFreePorts is set if a fixed port is in use. It returns a plan that uses a free port instead, and can be slow.
 	WithFreePorts func(context.Context) (Plan, error)
 	// Restart is set if the manager must be restarted before the plan is applied. The caller leaves the lab, calls

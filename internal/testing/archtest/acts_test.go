@@ -121,7 +121,7 @@ func loadProgram(t *testing.T) *program {
 			ast.Inspect(f, func(n ast.Node) bool {
 				switch n := n.(type) {
 				case *ast.FuncDecl:
-					p.uses[nameOf(c.info.Defs[n.Name])] = c.usedIn(n)
+					p.addFunction(c.info.Defs[n.Name], c.usedIn(n))
 					return false
 				case *ast.ValueSpec:
 					p.uses[nameOf(c.info.Defs[n.Names[0]])] = c.usedIn(n)
@@ -133,6 +133,25 @@ func loadProgram(t *testing.T) *program {
 	}
 
 	return p
+}
+
+// calledThrough has the types whose methods are only called through an interface, each with that interface.
+var calledThrough = map[string]string{
+	"cmd/roboconf/internal/flow.project":   "workflow.Project",
+	"cmd/roboconf/internal/up.eventLog":    "cmd/roboconf/internal/up.view",
+	"cmd/roboconf/internal/up.serviceView": "cmd/roboconf/internal/up.view",
+}
+
+// addFunction records what a function or a method uses.
+func (p *program) addFunction(f types.Object, used []types.Object) {
+	p.uses[nameOf(f)] = used
+
+	for receiver, contract := range calledThrough {
+		if method, found := strings.CutPrefix(nameOf(f), "(*"+module+"/"+receiver+")."); found {
+			name := "(" + module + "/" + contract + ")." + method
+			p.uses[name] = append(p.uses[name], f)
+		}
+	}
 }
 
 func hasCommands(name string) bool { return strings.HasPrefix(name+"/", commandsPackage+"/") }

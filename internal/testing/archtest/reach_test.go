@@ -28,6 +28,7 @@ const (
 		model model/source model/diag model/near model/textfile model/syntax model/tint model/properties
 		internal/config/targetkeys internal/config internal/config/sshurl model/rollout `
 	probing     = "model/measure runtime/probe runtime/probe/... runtime/patch/... "
+	workflows   = " workflow editor/watch github.com/fsnotify/fsnotify golang.org/x/sys internal/gitfiles runtime/sources "
 	dockerfiles = " internal/codec/dockersyntax github.com/moby/buildkit "
 	yaml        = `
 		github.com/compose-spec/compose-go/v2 github.com/distribution/reference github.com/docker/go-connections
@@ -109,7 +110,7 @@ var mayReach = []importRule{
 		editor/compose editor/text editor/workspace editor/langquery github.com/rivo/uniseg internal/sys/atomicfile
 		internal/codec/javaprops samples editor/merge model/services`},
 	{"cmd/roboconf", "cmd connects everything", world + engine + conversion + cells + `
-		docs/reference docs/start cmd/roboconf/internal/...
+		docs/reference docs/start cmd/roboconf/internal/... workflow
 		github.com/emersion/... simulator/calibrate simulator/explore simulator/rehearsal simulator/weak
 		catalogue/... simulator/calibrate/history present runtime/... docker/... editor/... tui/... diagram/...
 		samples course/... internal/...
@@ -137,7 +138,7 @@ var mayReach = []importRule{
 		"cmd/roboconf/internal/...",
 		"package main passes in the clouds, whose SDKs make each test slow to link", world + engine + `
 		catalogue/... cmd/roboconf/internal/... course/... diagram/... docker/... docs/reference editor/... internal/...
-		present runtime/... samples server/... simulator/... tui/... filippo.io/age github.com/coder/websocket k8s.io/...
+		workflow present runtime/... samples server/... simulator/... tui/... filippo.io/age github.com/coder/websocket k8s.io/...
 		github.com/rogpeppe/go-internal
 		github.com/creack/pty github.com/emersion/... github.com/fsnotify/fsnotify github.com/rabbitmq/amqp091-go
 		github.com/sahilm/fuzzy github.com/spf13/... go.etcd.io/bbolt golang.org/x/... software.sslmate.com/... ` +
@@ -621,9 +622,13 @@ var mayReach = []importRule{
 	{"diagram/...", "documents do not depend on panes", world + cells + `
 		diagram diagram/overview diagram/scene internal/cell golang.org/x/image golang.org/x/text`},
 	{"internal/cell", screen, cells},
-	{"tui/lab", "it shows a deployment through the client only; it knows no pane", world + apiTypes + `
+	{"tui/lab", "it shows a deployment through the client only; it knows no pane", world + apiTypes + workflows + `
 		runtime/api/client runtime/plan/... tui/live tui/traceback internal/sanitize github.com/charmbracelet/x/ansi
 		simulator/trace/recorded`},
+	{
+		"workflow/...", "commands and the terminal share it, so it gets its adapters from them and shows nothing",
+		language + machines + apiTypes + workflows + "present runtime/api/client runtime/plan/... internal/secret internal/parallel",
+	},
 	{"tui/theme", screen, cells + "internal/cell model/source model/diag"},
 	{"tui/traceback", leaf, ""},
 	{"tui/external", leaf, ""},

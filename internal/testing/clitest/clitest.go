@@ -29,6 +29,10 @@ import (
 	"github.com/roboconf/workbench/server"
 )
 
+// Events is the variable with which up and deploy print every step and every change of state. Tests that check those
+// set it, and the others see what users see by default.
+const Events = "ROBOCONF_EVENTS=1"
+
 // Write writes a file, and creates its folder.
 func Write(t testing.TB, file, text string) {
 	t.Helper()

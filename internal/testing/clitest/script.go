@@ -45,6 +45,7 @@ func Scripts(t *testing.T, dir string, prepare func(*testscript.Env) error) test
 			// This saves a quarter of the time of each program start.
 			e.Setenv("GOGC", "400")
 			e.Setenv("XDG_STATE_HOME", state)
+			e.Vars = append(e.Vars, Events) // a script that checks the default output empties the variable
 			e.Defer(func() { Sweep(own, filepath.Join(state, "roboconf", "sites"), e.WorkDir) })
 
 			return prepare(e)

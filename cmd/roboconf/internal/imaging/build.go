@@ -35,10 +35,21 @@ type Build struct {
 	Choices          api.Choices
 	Trust            bool // builds may read outside of the project
 	Progress         func(i18n.Text)
+	Output           func(i18n.Text)                       // see build.Request.Output; it also gets the upload
 	Observer         build.Observer                        // may be nil
 	Track            func(component string, s build.State) // may be nil
 
 	approved <-chan struct{} // if not nil, no image is sent until it is closed
+}
+
+// output reports how far an upload has come.
+func (b Build) output(text i18n.Text) {
+	if b.Output == nil {
+		b.Progress(text)
+		return
+	}
+
+	b.Output(text)
 }
 
 // HasImages reports whether an application has images to build or pull. It returns false if t is nil, which stands for
@@ -136,6 +147,7 @@ func (b Build) newRequest(t *template.Template) build.Request {
 		Seal:        sealValue,
 		Allow:       reach.Consent(b.Dir, b.Trust),
 		Progress:    b.Progress,
+		Output:      b.Output,
 		Observer:    b.Observer,
 		Track:       b.Track,
 		Variables:   changes.Variables,

@@ -178,7 +178,7 @@ func (b Build) Push(ctx context.Context) error {
 				return err
 			}
 
-			b.Progress(i18n.Textf("pushing %s", name))
+			b.output(i18n.Textf("pushing %s", name))
 
 			var output strings.Builder
 			if err := pushImage(ctx, e, images[name], name, &output); err != nil {

@@ -7,19 +7,16 @@ import (
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/api/client"
 )
 
-// PlanWithImages returns the plan for a query. If the server of an environment on one server has lost images of an
-// earlier release, it first sends the images that this host still has. The manager refuses the plan if others are
-// missing.
-func (b Build) PlanWithImages(ctx context.Context, c *client.Client, q api.PlanQuery) (api.Plan, error) {
-	p, err := client.Get(ctx, c, api.GetPlan, q)
-	if err != nil || len(p.MissingImages) == 0 || !b.isForRemoteServer() {
-		return p, err
+// Resend sends the images of an earlier release that the server of an environment on one server has lost, as far as
+// this host still has them. It returns false if it could not look for them.
+func (b Build) Resend(ctx context.Context, images []api.PlanImage) (bool, error) {
+	if !b.isForRemoteServer() {
+		return false, nil
 	}
 
-	for _, image := range p.MissingImages {
+	for _, image := range images {
 		err := b.sendIfMissing(ctx, image.Name, image.ID, func(e *docker.Engine, _ string) (bool, error) {
 			there, err := e.Has(ctx, image.ID)
 			if there {
@@ -31,12 +28,12 @@ func (b Build) PlanWithImages(ctx context.Context, c *client.Client, q api.PlanQ
 
 		hasNoEngine := errors.Is(err, docker.ErrNoEngine) || errors.Is(err, docker.ErrPermission)
 		if hasNoEngine {
-			return p, nil
+			return false, nil
 		}
 		if err != nil {
-			return p, err
+			return false, err
 		}
 	}
 
-	return client.Get(ctx, c, api.GetPlan, q)
+	return true, nil
 }

@@ -230,7 +230,7 @@ func (b Build) uploadImage(ctx context.Context, label string, i transfer.Image, 
 	sent := new(byteCounter)
 	done := make(chan struct{})
 	read := &byteCounter{reportedAt: time.Now(), report: func(bytes int64) {
-		b.Progress(i18n.Progress(i18n.Textf("sending %s", label), i18n.Textf("%d of %d MB", bytes>>20, size>>20)))
+		b.output(i18n.Progress(i18n.Textf("sending %s", label), i18n.Textf("%d of %d MB", bytes>>20, size>>20)))
 	}}
 	go func() {
 		defer close(done)
@@ -242,7 +242,7 @@ func (b Build) uploadImage(ctx context.Context, label string, i transfer.Image, 
 	<-done
 
 	if err == nil {
-		b.Progress(i18n.Textf("sent %s: %.2f MB", label, max(0.01, float64(sent.bytes)/(1<<20))))
+		b.output(i18n.Textf("sent %s: %.2f MB", label, max(0.01, float64(sent.bytes)/(1<<20))))
 	}
 
 	return err

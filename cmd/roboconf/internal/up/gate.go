@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/retry"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 )
@@ -17,28 +19,41 @@ const (
 	maxGatePause   = 5 * time.Minute
 )
 
-// reportGate periodically prints how the old and the new instances compare, until the rollout leaves its gate or stop
-// is called.
-func (u *runner) reportGate(ctx context.Context) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var work sync.WaitGroup
-	work.Go(func() {
+// gateReporter tells the user about the gate at which a rollout is waiting. The zero value reports nothing.
+type gateReporter struct {
+	cancel context.CancelFunc
+	work   sync.WaitGroup
+}
+
+// start prints that the rollout has reached a gate. It then periodically prints how the old and the new instances
+// compare, until the rollout leaves the gate or stop is called.
+func (g *gateReporter) start(ctx context.Context, r *runner, text i18n.Text) {
+	g.stop()
+
+	r.out.notify(text)
+	r.out.notify(present.PromotionAdvice(r.out.selector.CommandWith))
+
+	ctx, g.cancel = context.WithCancel(ctx)
+	g.work.Go(func() {
 		backoff := retry.NewBackoff(firstGatePause, maxGatePause)
 		for backoff.Sleep(ctx) == nil {
-			switch g, err := client.Get(ctx, u.client, api.GetGate, api.None{}); {
-			case err != nil || g.Since.IsZero(): // older managers send no measurements
+			switch gate, err := client.Get(ctx, r.client, api.GetGate, api.None{}); {
+			case err != nil || gate.Since.IsZero(): // older managers send no measurements
 				return
-			case len(g.Sides) == 0:
-			case u.out.json:
-				u.out.printJSON(jsonLine{Gate: &g})
+			case len(gate.Sides) == 0:
+			case r.out.json:
+				r.out.printJSON(jsonLine{Gate: &gate})
 			default:
-				u.out.notify(display.Gate(u.out.streams, g))
+				r.out.notify(display.Gate(r.out.streams, gate))
 			}
 		}
 	})
+}
 
-	return func() {
-		cancel()
-		work.Wait()
+// stop ends the reports about the current gate, if there is one.
+func (g *gateReporter) stop() {
+	if g.cancel != nil {
+		g.cancel()
+		g.work.Wait()
 	}
 }

@@ -8,12 +8,14 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 )
 
-// logPrinter prints the output of recipes for up --logs. It prints each line once, even if the manager is restarted or
+// logPrinter prints the output of services and recipes. It prints each line once, even if the manager is restarted or
 // replaced.
 type logPrinter struct {
-	out          *writer
-	commandStart time.Time // older lines are not printed
-	lastSeq      uint64    // Seq of the last line that was read
+	out *writer
+	// print prints a line, or skips it.
+	print   func(api.LogLine)
+	since   time.Time // older lines are not printed
+	lastSeq uint64    // Seq of the last line that was read
 	// isUnnumbered is set if the manager is too old to number its lines, and so cannot continue after a given line.
 	isUnnumbered bool
 }
@@ -39,8 +41,8 @@ func (p *logPrinter) printLine(l api.LogLine) error {
 	p.lastSeq = l.Seq
 	p.isUnnumbered = l.Seq == 0
 
-	if !l.Time.Before(p.commandStart) {
-		p.out.printLogLine(l)
+	if !l.Time.Before(p.since) {
+		p.print(l)
 	}
 
 	return nil

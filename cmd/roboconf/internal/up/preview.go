@@ -1,98 +1,86 @@
 package up
 
 import (
-	"cmp"
 	"context"
 	"slices"
+	"strconv"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
-	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
-	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
-	"github.com/roboconf/workbench/runtime/api/planline"
-	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/environment/remote"
-	"github.com/roboconf/workbench/server"
+	"github.com/roboconf/workbench/workflow"
 )
 
-// showPlan prints what up would do and the digest for --apply. It changes nothing.
-func (o options) showPlan(ctx context.Context, s cli.Streams, dir string) error {
-	if err := o.validate(); err != nil {
-		return err
-	}
-
-	out := newWriter(s, o.selector(dir), o.format)
-	out.showFaults = o.showFaults
-
-	remoteOptions := remote.Options{Progress: out.progress, Allow: reach.Consent(dir, o.trust)}
-	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), remoteOptions,
-		func(g *server.Gateway) {
-			g.Options.Progress = out.progress
-			g.Folder = true
-		})
-	if err != nil {
-		return err
-	}
-	defer disconnect()
-
-	o.deployed = d
-	files, err := appfiles.Template(s, dir, o.userDir)
-	if err == nil && !o.back {
-		err = o.imageBuild(dir, out.progress).Run(ctx, files)
-	}
-
+// showPlan prints what the command would do, and the ID for --apply. It does not change the deployment.
+func (r *runner) showPlan(ctx context.Context) error {
+	p, err := r.workflow.Plan(ctx, r.workflowRequest(), r.view.show)
 	if err != nil {
 		return err
 	}
 
-	c := d.Client
-	p, err := client.Get(ctx, c, api.GetPlan, o.planQuery())
-	if err != nil {
-		return err
+	if r.diff {
+		return r.showDiff(ctx, p)
 	}
 
-	if o.diff {
-		return out.showDiff(ctx, c, p)
-	}
-
-	out.printPlan(p, o.rehearse(ctx, c, p))
+	r.view.show(workflow.Planned{Proposal: p})
 
 	if p.Blocked() != nil || len(p.Refused) > 0 {
-		out.notify("this plan is refused, for the reasons that it lists")
+		r.out.notify("This plan is refused, for the reasons above.")
 		return cli.ErrProblems
 	}
 
-	if !out.json && !p.Empty {
-		out.print("the digest of this plan is %s; to apply it: %s", p.Digest,
-			out.selector.Apply(append(o.flagsOfPlan, "--apply", p.Digest)...))
+	switch {
+	case r.out.json, p.Empty:
+	case r.output.isDetailed():
+		r.out.print("the digest of this plan is %s; to apply it: %s", p.Digest, r.applyCommand(p.Digest))
+	default:
+		r.out.print("To apply exactly this plan: %s", r.applyCommand(p.Digest))
 	}
 
 	return nil
 }
 
-// showDiff prints a plan, followed by the lines of files that it changes. It returns cli.ErrProblems if the environment
+// applyCommand returns the command line that applies the plan with a digest.
+func (r *runner) applyCommand(digest string) string {
+	words := slices.Concat(r.source.Services, r.flagsOfPlan, []string{"--apply", digest})
+
+	if r.isOlderCommand && r.request.NoRollback { // push --or-back=false
+		words = append(words, "--no-rollback")
+	}
+
+	switch {
+	case r.request.Back && r.request.Release != 0:
+		return r.out.selector.CommandWith("rollback", strconv.Itoa(r.request.Release)+" "+shellword.Join(words...))
+	case r.request.Back:
+		return r.out.selector.CommandWith("rollback", shellword.Join(words...))
+	}
+
+	return r.out.selector.Apply(words...)
+}
+
+// showDiff prints a plan, followed by the lines of files that it changes. It returns cli.ErrProblems if the deployment
 // differs from the files or its state is unknown. The changed lines have no influence on that result.
-func (w *writer) showDiff(ctx context.Context, c *client.Client, p api.Plan) error {
+func (r *runner) showDiff(ctx context.Context, p workflow.Proposal) error {
 	if !p.New && !p.Same {
-		d, err := client.Get(ctx, c, api.GetDiff, api.DiffQuery{Digest: p.Digest})
+		d, err := client.Get(ctx, r.client, api.GetDiff, api.DiffQuery{Digest: p.Digest})
 		if err != nil {
-			w.notify("the changed lines are not available: %s", err)
+			r.out.notify("The changed lines are not available: %s", err)
 		} else if len(d.Files)+len(d.Values)+len(d.Images) > 0 {
-			w.diff = &d
+			r.out.diff = &d
 		}
 	}
 
-	w.printPlan(p, nil)
+	p.Rehearsal = nil
+	r.view.show(workflow.Planned{Proposal: p})
 
-	if w.diff != nil && !w.json {
-		w.print("")
-		display.Diff(w.streams, *w.diff)
+	if r.out.diff != nil && !r.out.json {
+		r.out.print("")
+		display.Diff(r.out.streams, *r.out.diff)
 	}
 
 	if !p.Empty || p.Retargeted || len(p.Unknown) > 0 || len(p.Behind) > 0 || len(p.ChangedSettings) > 0 {
@@ -102,13 +90,22 @@ func (w *writer) showDiff(ctx context.Context, c *client.Client, p api.Plan) err
 	return nil
 }
 
-// flagsOfPlan returns the flags that the user has set and that affect a plan. It leaves out the flags that only select
-// the deployment or control the output.
+// flagsWithoutEffectOnPlan only select the deployment, control the output, or give consent.
+var flagsWithoutEffectOnPlan = []string{
+	"plan", "faults", "format", "events", "to", "at", "site", "as", "lang", "upgrade", "yes", "release", "or-back",
+}
+
+// flagsOfPlan returns the flags that the user has set and that affect a plan.
 func flagsOfPlan(cmd *cobra.Command) (flags []string) {
 	cmd.Flags().Visit(func(f *pflag.Flag) {
+		list, isList := f.Value.(pflag.SliceValue)
+
 		switch {
-		case !cli.HasOwnValue(f):
-		case slices.Contains([]string{"plan", "faults", "format", "to", "site", "as", "lang", "upgrade"}, f.Name):
+		case !cli.HasOwnValue(f), slices.Contains(flagsWithoutEffectOnPlan, f.Name):
+		case isList:
+			for _, value := range list.GetSlice() {
+				flags = append(flags, "--"+f.Name, value)
+			}
 		case f.Value.Type() != "bool":
 			flags = append(flags, "--"+f.Name, f.Value.String())
 		case f.Value.String() == "true":
@@ -117,68 +114,4 @@ func flagsOfPlan(cmd *cobra.Command) (flags []string) {
 	})
 
 	return flags
-}
-
-// selector returns the selector of the application in a folder.
-func (o options) selector(dir string) appdir.Selector {
-	return appdir.SelectorOf(cmp.Or(o.userDir, dir), o.environment)
-}
-
-func (o options) planQuery() api.PlanQuery {
-	return api.PlanQuery{
-		Choices:    o.choices(),
-		Back:       o.back,
-		Release:    o.release,
-		Restart:    o.restart,
-		Live:       o.watch,
-		AtOnce:     o.atOnce,
-		FreePorts:  o.freePorts,
-		NoRollback: o.noRollback,
-		Unadmitted: o.planOnly && o.userDir != "",
-	}
-}
-
-// rehearse asks the manager to simulate a plan. It returns nil if the plan needs no rehearsal or the request fails,
-// because a plan can be applied without one.
-func (o options) rehearse(ctx context.Context, c *client.Client, p api.Plan) *api.Rehearsal {
-	q, wanted := p.RehearsalIn(o.environment)
-	if !wanted {
-		return nil
-	}
-
-	q.Quick = q.Quick || o.watch
-
-	r, err := client.Get(ctx, c, api.GetRehearsal, q)
-	if err != nil {
-		return nil
-	}
-
-	return &r
-}
-
-// printConflict prints why no plan is possible, and what the user can do to get one.
-func (w *writer) printConflict(c api.Conflict) {
-	w.lockAndErase()
-	defer w.mu.Unlock()
-	display.Conflict(w.streams, c)
-}
-
-// printRehearsal prints the effects of a plan that the users of the application will notice. With --faults, it also
-// prints what a fault would do.
-func (w *writer) printRehearsal(r api.Rehearsal) {
-	if w.json {
-		w.printJSON(jsonLine{Rehearsal: &r})
-		return
-	}
-
-	w.lockAndErase()
-	defer w.mu.Unlock()
-
-	display.Rehearsal(w.streams, r, w.showFaults)
-}
-
-func (w *writer) printPlanLines(lines []planline.Line) {
-	w.lockAndErase()
-	defer w.mu.Unlock()
-	display.PlanLines(w.streams, lines)
 }

@@ -3,12 +3,9 @@ package up
 import (
 	"cmp"
 	"context"
-	"time"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
-	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/runtime/deployment/removal"
 )
 
 // Request says where another command wants the files of an application to be applied.
@@ -23,25 +20,18 @@ type Request struct {
 // Apply applies the files of an application and waits for the result, as roboconf up -d or roboconf deploy does. It
 // returns cli.ErrRefused if the user declines the plan.
 func Apply(ctx context.Context, s cli.Streams, h *reach.Host, q Request) error {
-	o := options{
-		host:        h,
-		environment: q.Environment,
-		upgrade:     q.Yes && q.Environment != "",
-		heartbeat:   time.Second,
-		grace:       removal.Grace,
-		format:      cmp.Or(q.Format, "text"),
+	o := newOptions(h)
+	o.environment = q.Environment
+	o.output.format = cmp.Or(q.Format, "text")
+	o.dryRun = q.DryRun
+
+	if q.Environment == "" {
+		return o.run(ctx, s, q.Dir)
 	}
 
-	if q.DryRun {
-		o.planOnly = true
-		return o.showPlan(ctx, s, q.Dir)
-	}
+	o.request.Upgrade = q.Yes
+	o.request.RollBack = allowsRollback(q.Dir, q.Environment)
+	o.consent.ask = !q.Yes
 
-	if q.Environment != "" && !q.Yes {
-		o.cannotAsk = !cli.IsTerminal(s.In)
-		o.question = i18n.Textf("Do this in %s?", q.Environment)
-	}
-
-	o.until = "started"
-	return o.run(ctx, s, q.Dir)
+	return o.deploy(ctx, s, q.Dir)
 }

@@ -7,11 +7,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/backups"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/imaging"
@@ -20,9 +18,9 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/deployment/removal"
 	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/server"
+	"github.com/roboconf/workbench/workflow"
 )
 
 // restoreOptions are the options of roboconf backup restore.
@@ -34,18 +32,19 @@ type restoreOptions struct {
 
 // RestoreCommand returns roboconf backup restore.
 func RestoreCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	var o restoreOptions
-	o.options = options{host: h, until: "started", heartbeat: time.Second, grace: removal.Grace, format: "text"}
+	o := restoreOptions{options: newOptions(h)}
 	cmd := &cobra.Command{
 		Use:   "restore [ID]",
-		Short: "Bring back the data of a backup, and start the application with them",
-		Long: "Restores a backup, by default the latest, on the server that the environment names. Then it pushes\n" +
-			"the files of this folder. A new server also gets the secrets, tokens and history. It needs the key of\n" +
-			"the backups, which is asked for, or taken from " + backups.KeyVariable + ".\n" +
-			"Data that exist are only replaced after the name of the environment was confirmed (for the lab: lab),\n" +
-			"and after the whole backup was read. The application is stopped meanwhile.\n" +
-			"Exit code: as for push.",
-		Example: "  roboconf backup restore --at prod\n  roboconf backup restore --at prod --into-lab",
+		Short: "Restore a backup, and start the application with its data",
+		Long: "Restores a backup, by default the latest one, on the server of the environment, and then deploys the files " +
+			"of this folder. A new server also gets the secrets, tokens and release history. The backup key is read " +
+			"from " + backups.KeyVariable + ", or asked for.\n" +
+			"\n" +
+			"Existing data are only replaced after you have typed the name of the environment (lab for this computer), " +
+			"and after the whole backup has been read. The application is stopped in the meantime.\n" +
+			"\n" +
+			"Exit code: as for deploy.",
+		Example: "  roboconf backup restore -e prod\n  roboconf backup restore -e prod --into-lab",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.id = strings.Join(args, "")
@@ -55,7 +54,7 @@ func RestoreCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 	cmd.Flags().StringVar(&o.file, "file", "", "restore this file of roboconf backup fetch")
 	cmd.Flags().BoolVar(&o.intoLab, "into-lab", false, "restore into the lab of this host, not into the environment")
-	cmd.Flags().BoolVar(&o.trust, "trust", false, trustHelp)
+	cmd.Flags().BoolVar(&o.consent.trust, "trust", false, trustHelp)
 	reach.AddConfirm(cmd)
 
 	return cmd
@@ -91,7 +90,7 @@ func (o restoreOptions) restore(cmd *cobra.Command, s cli.Streams) error {
 
 	if !o.intoLab {
 		o.environment = at
-		o.upgrade = true
+		o.request.Upgrade = true
 	}
 
 	if err := o.replaceData(cmd, s, dir); err != nil {
@@ -99,7 +98,7 @@ func (o restoreOptions) restore(cmd *cobra.Command, s cli.Streams) error {
 	}
 
 	if err = o.run(cmd.Context(), s, dir); err != nil {
-		s.Notify("the data are restored, but the application does not run yet; continue with %s",
+		s.Notify("The data are restored, but the application is not running yet. To continue: %s",
 			o.selector(dir).Apply())
 	}
 
@@ -110,14 +109,16 @@ func (o restoreOptions) restore(cmd *cobra.Command, s cli.Streams) error {
 // because a failure there would keep the application from starting again.
 func (o restoreOptions) replaceData(cmd *cobra.Command, s cli.Streams, dir string) (err error) {
 	ctx := cmd.Context()
-	build := o.imageBuild(dir, s.Report)
 
-	files, err := appfiles.Template(s, dir, "")
-	if err != nil {
+	r := &runner{options: o.options, streams: s}
+	r.setUpOutput(s, dir)
+	defer r.view.close()
+
+	if err := r.checkFiles(ctx, dir); err != nil {
 		return err
 	}
 
-	remoteOptions := remote.Options{Progress: s.Report, Allow: reach.Consent(dir, o.trust), Restores: true}
+	remoteOptions := remote.Options{Progress: s.Report, Allow: reach.Consent(dir, o.consent.trust), Restores: true}
 	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), remoteOptions,
 		func(g *server.Gateway) { g.Folder = true })
 	if err != nil {
@@ -125,18 +126,22 @@ func (o restoreOptions) replaceData(cmd *cobra.Command, s cli.Streams, dir strin
 	}
 	defer func() { err = errors.Join(err, disconnect()) }()
 
-	build.To = d
+	r.attach(d)
+	r.consent.ask = cli.CanAsk(s)
+	r.question = i18n.Textf("Prepare the server of %s?", o.environment)
 
-	if err = build.Run(ctx, files); err == nil && d.Remote != nil {
-		err = o.prepareServer(ctx, s, build)
+	change, end := r.workflow.Begin(ctx, r.workflowRequest(), questions{r}, r.view.show)
+	defer end()
+
+	if err = change.AwaitBuild(); err == nil && d.Remote != nil {
+		err = r.prepareServer(ctx, d, change)
 	}
-
 	if err != nil {
 		return err
 	}
 
 	if _, absent := client.Get(ctx, d.Client, api.GetApplications, api.None{}); absent == nil {
-		p, err := client.Get(ctx, d.Client, api.GetPlan, o.planQuery())
+		p, err := client.Get(ctx, d.Client, api.GetPlan, o.request.PlanQuery)
 		if err = cmp.Or(err, p.Blocked()); err != nil {
 			return err
 		}
@@ -153,34 +158,26 @@ func (o restoreOptions) replaceData(cmd *cobra.Command, s cli.Streams, dir strin
 
 // prepareServer sends a server the files and tools that a restore needs. For a new server, it first shows the plan,
 // asks for approval if there is a terminal, and sets the server up.
-func (o restoreOptions) prepareServer(ctx context.Context, s cli.Streams, build imaging.Build) error {
-	server := build.To.Remote
-	prepared, err := server.Prepared(ctx)
-	if err == nil && !prepared {
-		u := &runner{options: o.options, client: build.To.Client, out: newWriter(s, o.selector(build.Dir), o.format)}
-		u.waitForBuild = func() error { return nil }
-
-		if cli.CanAsk(s) {
-			u.question = i18n.Textf("Prepare the server of %s?", o.environment)
-		}
-
-		if _, err = u.proposePlan(ctx); err == nil {
-			err = server.PrepareServer(ctx)
-		}
-	}
-
-	if err == nil {
-		_, err = server.Lend(ctx, false)
-	}
-
+func (r *runner) prepareServer(ctx context.Context, d reach.Deployed, change *workflow.Change) error {
+	prepared, err := d.Remote.Prepared(ctx)
 	if err != nil {
 		return err
 	}
 
-	return build.SendTools(ctx)
-}
+	if !prepared {
+		if err := change.Review(ctx); err != nil {
+			return err
+		}
 
-// backupServer returns a client for the backups of the deployment.
-func (u *runner) backupServer() backups.Server {
-	return backups.Server{Client: u.client, Streams: u.out.streams, Dir: u.dir, Environment: u.environment}
+		if err := d.Remote.PrepareServer(ctx); err != nil {
+			return err
+		}
+	}
+
+	if _, err := d.Remote.Lend(ctx, false); err != nil {
+		return err
+	}
+
+	images := imaging.Build{Host: r.host, To: d, Dir: r.dir, Environment: r.environment, Progress: r.streams.Report}
+	return images.SendTools(ctx)
 }

@@ -27,14 +27,14 @@ type scenarioRun struct {
 
 // playScenario manages the deployment in this process and runs a scenario on it. It then removes the deployment, unless
 // --keep is set or the scenario could not be played.
-func (u *runner) playScenario(ctx context.Context, g *server.Gateway) error {
-	out := u.out
-	story, err := appfiles.ParseStory(ctx, out.streams, u.scenario)
+func (r *runner) playScenario(ctx context.Context, g *server.Gateway, manager api.ManagerRequest) error {
+	out := r.out
+	story, err := appfiles.ParseStory(ctx, out.streams, r.lab.scenario)
 	if err != nil {
 		return err
 	}
 
-	running, err := g.Open(ctx, u.managerReq, out.progress)
+	running, err := g.Open(ctx, manager, func(text i18n.Text) { out.notify(text) })
 	if err != nil {
 		return err
 	}
@@ -57,23 +57,28 @@ func (u *runner) playScenario(ctx context.Context, g *server.Gateway) error {
 		_ = running.Feed().Follow(context.WithoutCancel(ctx), running.Feed().Revision(), feed.Burst, show)
 	}()
 
-	p := &scenarioRun{u.scenario, story}
-	passed, err := p.play(ctx, running, out, u.heartbeat, func(c deployment.Plan) error {
-		allowed, err := u.askPermission(ctx, out.streams, running.Source, c.Summary(), running.DownRequested())
-		if allowed != nil {
-			err = running.Trust(c, allowed)
+	p := &scenarioRun{r.lab.scenario, story}
+	passed, err := p.play(ctx, running, out, r.lab.heartbeat, func(c deployment.Plan) error {
+		summary := c.Summary()
+		if len(summary.Untrusted) == 0 {
+			return nil
 		}
-		return err
+
+		if err := r.askTrust(ctx, running.Source, summary, running.DownRequested()); err != nil {
+			return err
+		}
+
+		return running.Trust(c, summary.HostUses)
 	})
 
-	if u.keep || (err != nil && ctx.Err() == nil) {
+	if r.lab.keep || (err != nil && ctx.Err() == nil) {
 		err = errors.Join(err, running.Leave(context.WithoutCancel(ctx)))
 	} else {
-		out.notify("undeploying %s", running.Name)
+		out.notify("Stopping %s.", running.Name)
 
 		if err = running.Down(context.WithoutCancel(ctx), removal.LabTimeout,
-			func(r api.Report) { out.notify(r.Text) }); err == nil {
-			out.notify("%s is undeployed and its machines are removed", running.Name)
+			func(report api.Report) { out.notify(report.Text) }); err == nil {
+			out.notify("%s is stopped and removed.", running.Name)
 			var removal api.Removal
 			removal.KeptVolumes, err = running.Current().Volumes().RemoveOrKeep(context.WithoutCancel(ctx), false)
 			display.ReportKeptVolumes(out.streams, out.selector, removal)

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
-	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
@@ -70,16 +69,16 @@ func (l *waitingLog) takeNewTroubles(w api.Waiting, selector appdir.Selector) (l
 	return lines
 }
 
-// printWaiting prints what machines are waiting for. In a terminal, it updates status lines at the bottom in place.
-// Otherwise it prints a line from time to time.
-func (w *writer) printWaiting(waiting api.Waiting, now time.Time) {
+// reportWaiting prints new problems of the machines that are waited for. In a terminal, it returns the lines that show
+// what they are doing. Otherwise it prints such a line from time to time.
+func (w *writer) reportWaiting(waiting api.Waiting, now time.Time) (statusLines []string) {
 	news := w.waitingLog.takeNewTroubles(waiting, w.selector)
 
 	if w.json {
 		if w.waitingLog.claimLine(waiting, now) || news != nil {
 			w.printJSON(jsonLine{Waiting: &waiting})
 		}
-		return
+		return nil
 	}
 
 	for _, line := range news {
@@ -87,35 +86,55 @@ func (w *writer) printWaiting(waiting api.Waiting, now time.Time) {
 	}
 
 	activities := present.Activities(waiting, now)
-	if width := cli.TerminalWidth(w.streams.Err); width > 1 && w.streams.ColorErr {
-		lines := w.streams.Texts(activities[:min(len(activities), maxWaitingLines)]...)
-		for i, line := range lines {
-			lines[i] = cell.Cut(sanitize.Plain(line), width-1, "...")
+	width, _ := w.terminalSize()
+	if width == 0 {
+		if w.waitingLog.claimLine(waiting, now) {
+			w.notify(i18n.Join("; ", activities...))
 		}
-		w.showStatusLines(lines)
-	} else if w.waitingLog.claimLine(waiting, now) {
-		w.notify(i18n.Join("; ", activities...))
+		return nil
 	}
+
+	for _, line := range w.streams.Texts(activities[:min(len(activities), maxWaitingLines)]...) {
+		statusLines = append(statusLines, cell.Cut(sanitize.Plain(line), width-1, "..."))
+	}
+
+	return statusLines
 }
 
 // showStatusLines shows lines in the terminal until the next output erases them. They must fit the width of the
 // terminal.
 func (w *writer) showStatusLines(lines []string) {
-	w.lockAndErase()
+	w.mu.Lock()
 	defer w.mu.Unlock()
 
+	// One write replaces the lines, so that the terminal does not flicker.
+	text := w.eraseSequence()
 	for _, line := range lines {
-		fmt.Fprintln(w.streams.Err, line)
+		text += line + "\n"
+	}
+
+	if text != "" {
+		fmt.Fprint(w.streams.Err, text)
 	}
 
 	w.statusLineCount = len(lines)
+}
+
+// eraseSequence returns the characters that erase the lines of showStatusLines: up, then erase below (ECMA-48, CUU and
+// ED).
+func (w *writer) eraseSequence() string {
+	if w.statusLineCount == 0 {
+		return ""
+	}
+
+	return fmt.Sprintf("\r\x1b[%dA\x1b[J", w.statusLineCount)
 }
 
 // lockAndErase locks the writer, and erases the lines of showStatusLines. The caller must unlock w.mu.
 func (w *writer) lockAndErase() {
 	w.mu.Lock()
 	if w.statusLineCount > 0 {
-		fmt.Fprintf(w.streams.Err, "\r\x1b[%dA\x1b[J", w.statusLineCount) // up, then erase below (ECMA-48, CUU and ED)
+		fmt.Fprint(w.streams.Err, w.eraseSequence())
 		w.statusLineCount = 0
 	}
 }

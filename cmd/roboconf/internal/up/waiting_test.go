@@ -30,7 +30,7 @@ func TestWaitingInALog(t *testing.T) {
 
 		waiting.Add("/a", &p, true)
 		waiting.Add("/b", &p, true)
-		w.printWaiting(waiting, begun.Add(time.Duration(second)*time.Second))
+		w.reportWaiting(waiting, begun.Add(time.Duration(second)*time.Second))
 	}
 
 	text := out.String()

@@ -4,19 +4,25 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/charmbracelet/x/term"
+
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/tui/theme"
@@ -27,6 +33,7 @@ type writer struct {
 	streams    cli.Streams
 	selector   appdir.Selector
 	json       bool
+	terminal   *os.File  // where rows are redrawn; nil if the output goes elsewhere
 	showFaults bool      // see options
 	diff       *api.Diff // the diff of the plan, if it was requested
 	recorder   *recorder
@@ -102,8 +109,36 @@ func (w *writer) notify(text i18n.Text, args ...any) {
 	w.streams.Notify(text, args...)
 }
 
-// progress prints a message about a step that takes time.
-func (w *writer) progress(text i18n.Text) { w.notify(text) }
+// printWrapped prints a text after a prefix. In a terminal, it breaks the text between words, and indents the rest.
+func (w *writer) printWrapped(prefix string, text i18n.Text) {
+	indent := cell.Width(sanitize.Plain(prefix))
+	width, _ := w.terminalSize()
+
+	var lines []string
+	for line := range strings.SplitSeq(w.streams.Text(text), "\n") {
+		if width > 2*indent && indent+cell.Width(line) > width {
+			lines = append(lines, cell.Wrap(line, width-indent)...)
+		} else {
+			lines = append(lines, line)
+		}
+	}
+
+	w.print("%s%s", prefix, strings.Join(lines, "\n"+strings.Repeat(" ", indent)))
+}
+
+// terminalSize returns the columns and rows of the terminal. Both are 0 if there is none.
+func (w *writer) terminalSize() (width, height int) {
+	if w.terminal == nil {
+		return 0, 0
+	}
+
+	width, height, err := term.GetSize(w.terminal.Fd())
+	if err != nil || width == 0 { // a terminal that was never given a size
+		return 80, 24
+	}
+
+	return width, height
+}
 
 // notifyWithSelector prints a text of the manager, after adding this deployment to the commands that the text suggests.
 func (w *writer) notifyWithSelector(text i18n.Text) {
@@ -181,6 +216,41 @@ func (w *writer) printSteps(p api.Plan, r *api.Rehearsal) {
 		w.printRehearsal(*r)
 	case p.Phases == 0 && r == nil && p.Destroys > 0:
 		w.print("  steps that stop something running: %d", p.Destroys)
+	}
+}
+
+// printConflict prints why no plan is possible, and what the user can do to get one.
+func (w *writer) printConflict(c api.Conflict) {
+	w.lockAndErase()
+	defer w.mu.Unlock()
+	display.Conflict(w.streams, c)
+}
+
+// printRehearsal prints the effects of a plan that the users of the application will notice. With --faults, it also
+// prints what a fault would do.
+func (w *writer) printRehearsal(r api.Rehearsal) {
+	if w.json {
+		w.printJSON(jsonLine{Rehearsal: &r})
+		return
+	}
+
+	w.lockAndErase()
+	defer w.mu.Unlock()
+
+	display.Rehearsal(w.streams, r, w.showFaults)
+}
+
+func (w *writer) printPlanLines(lines []planline.Line) {
+	w.lockAndErase()
+	defer w.mu.Unlock()
+	display.PlanLines(w.streams, lines)
+}
+
+// warnOfUnusedImages says that a first plan ignores images, because its machines are no containers.
+func (w *writer) warnOfUnusedImages(p api.Plan) {
+	if p.New && len(p.Unused) > 0 {
+		w.notify("machines are processes of this host: recipes use its programs, not those of %s",
+			strings.Join(p.Unused, ", "))
 	}
 }
 
@@ -301,7 +371,7 @@ func (w *writer) takeNewOutput(e feed.Event) string {
 	}
 
 	if c := e.Failure.Cause; c.File != "" {
-		printed += "\n" + causeLine(c)
+		printed += "\n  " + causePlace(c) + ": " + c.Output
 	}
 
 	essence := digitsPattern.ReplaceAllString(printed, "") // times and process IDs differ between attempts
@@ -469,11 +539,11 @@ func withoutRepeatedReasons(instance api.Instance, list []api.Instance) (reasons
 	return reasons
 }
 
-// causeLine formats the file and line of a recipe that caused a failure, with the output that names them.
-func causeLine(c lifecycle.Cause) string {
-	at := c.File
+// causePlace returns the file and line of a recipe that caused a failure.
+func causePlace(c lifecycle.Cause) string {
 	if c.Line > 0 {
-		at += fmt.Sprintf(":%d", c.Line)
+		return fmt.Sprintf("%s:%d", c.File, c.Line)
 	}
-	return "  " + at + ": " + c.Output
+
+	return c.File
 }

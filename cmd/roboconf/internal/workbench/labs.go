@@ -9,19 +9,14 @@ import (
 	"sync"
 	"time"
 
-	"github.com/roboconf/workbench/catalogue/edit"
-	"github.com/roboconf/workbench/catalogue/scaffold"
-	"github.com/roboconf/workbench/cmd/roboconf/internal/backups"
-	"github.com/roboconf/workbench/cmd/roboconf/internal/imaging"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/flow"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/external"
-	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
-	"github.com/roboconf/workbench/runtime/build"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
@@ -178,7 +173,7 @@ func (l *labs) connect(
 	}
 
 	in := lab.Deployment{
-		Client:        d.Client,
+		Workflow:      flow.New(l.host, d, flow.Options{Source: flow.Source{Dir: d.Source}, Choices: q.Choices}),
 		Disconnect:    disconnect,
 		Manager:       q,
 		Shell:         []string{self, "shell", "--site", reference},
@@ -190,19 +185,6 @@ func (l *labs) connect(
 
 	if dir, name := deployment.SplitReference(reference); name != "" {
 		in.Changes = newChangeReader(dir, name)
-	}
-
-	addImageHooks(&in, imaging.Build{
-		Host:        l.host,
-		To:          d,
-		Dir:         d.Source,
-		Environment: d.Environment,
-		Choices:     q.Choices,
-	})
-
-	in.ShareKeys = func(ctx context.Context, missing []string) error {
-		_, err := imaging.ShareSealingKeys(ctx, d.Client, missing)
-		return err
 	}
 
 	in.Reopen = func(ctx context.Context, q api.ManagerRequest, progress func(i18n.Text)) (live.Lab, error) {
@@ -298,55 +280,5 @@ func newChangeReader(dir, name string) func() lab.Change {
 			with, _, _ := external.Apply(changes.WithRollout(app), changes.Exports, changes.Bindings)
 			return cmp.Or(with, app)
 		}
-	}
-}
-
-// addImageHooks sets the functions with which a deployment builds and pushes its images and, in a lab, copies saves
-// into its containers.
-func addImageHooks(in *lab.Deployment, b imaging.Build) {
-	with := func(progress func(i18n.Text)) imaging.Build {
-		b := b
-		b.Progress = progress
-		return b
-	}
-
-	in.Build = func(ctx context.Context, progress func(i18n.Text)) error {
-		if reason := scaffold.OutdatedReason(ctx, b.Dir, os.LookupEnv); reason != "" {
-			return i18n.Errorf("%s; ^K I updates the model", reason)
-		}
-
-		if reason := edit.Outdated(ctx, b.Dir); reason != "" {
-			return i18n.Errorf("%s", reason)
-		}
-
-		return with(progress).RunSaved(ctx)
-	}
-
-	in.TrackBuilds = func(report func(string, live.BuildState)) {
-		states := map[build.State]live.BuildState{build.Running: live.Building, build.Failed: live.BuildFailed}
-		b.Track = func(component string, s build.State) { report(component, states[s]) }
-	}
-
-	in.Push = func(ctx context.Context, progress func(i18n.Text)) error {
-		backups.Server{Client: in.Client, Dir: b.Dir, Environment: b.Environment}.Admit(ctx, progress)
-		return with(progress).Push(ctx)
-	}
-
-	in.PlanBack = func(ctx context.Context, q api.PlanQuery, progress func(i18n.Text)) (api.Plan, error) {
-		return with(progress).PlanWithImages(ctx, in.Client, q)
-	}
-
-	if b.Environment != "" {
-		return
-	}
-
-	in.Watch = func(ctx context.Context, report func(present.Save)) lab.Saves {
-		session := b.Watch(ctx, in.Client, report)
-		b.Observer = session
-		return session
-	}
-
-	in.Restore = func(ctx context.Context, p api.Plan, progress func(i18n.Text)) error {
-		return with(progress).Restore(ctx, in.Client, p)
 	}
 }

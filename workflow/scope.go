@@ -1,10 +1,9 @@
-package up
+package workflow
 
 import (
 	"context"
 	"path/filepath"
 
-	"github.com/roboconf/workbench/cmd/roboconf/internal/saves"
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/runtime/sources"
 )
@@ -14,17 +13,17 @@ import (
 type modelScope struct {
 	*sources.Scope
 	dir         string
-	isModelOnly bool           // the folder contains only the model, and Scope is empty
-	session     *saves.Session // may be nil
+	isModelOnly bool  // the folder contains only the model, and Scope is empty
+	session     Saves // may be nil
 }
 
-// watchScope returns the files in dir that up --watch watches. The second result is always true.
-func (u *runner) watchScope(ctx context.Context, dir string) (modelScope, bool) {
+// scope returns the files in dir that are watched. The second result is always true.
+func (w *Watcher) scope(ctx context.Context, dir string) (modelScope, bool) {
 	scope, ok := sources.ScopeWithoutImages(ctx, dir)
 	if !ok {
 		scope = &sources.Scope{}
 	}
-	return modelScope{Scope: scope, dir: dir, isModelOnly: !ok, session: u.session}, true
+	return modelScope{Scope: scope, dir: dir, isModelOnly: !ok, session: w.saves}, true
 }
 
 // InSource reports whether a path is a source of recipes that the session does not already follow.

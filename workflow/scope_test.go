@@ -1,4 +1,4 @@
-package up
+package workflow
 
 import (
 	"path/filepath"
@@ -7,7 +7,7 @@ import (
 
 func TestFilesOfEnvironmentsDoNotWakeTheLab(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "roboconf")
-	scope, _ := (&runner{}).watchScope(t.Context(), dir)
+	scope, _ := new(Watcher).scope(t.Context(), dir)
 	for name, want := range map[string]bool{
 		"graph/main.graph": true, ".roboconf": true, ".roboconf/lab.properties": true, ".roboconf/targets": false,
 		".roboconf/environments/staging.properties": false,

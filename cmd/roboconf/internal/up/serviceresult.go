@@ -1,0 +1,343 @@
+package up
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/names"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/progress"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/present"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/workflow"
+)
+
+// This file has the end of a release as the default view shows it: the cause of a failure, what is serving now, and
+// what to do next.
+
+// finish prints the outcome of a release.
+func (v *serviceView) finish(o workflow.Outcome) {
+	v.gate.stop()
+	v.activity = nil
+
+	if o.Result == 0 {
+		if v.background.Err() != nil { // otherwise the next manager continues with the release
+			v.board = nil
+		}
+		return
+	}
+
+	v.last = o.Status
+
+	switch {
+	case v.board == nil: // the rows were printed when the rollback began
+	case o.Succeeded():
+		v.board.Succeed(o.Status, time.Now())
+		v.printResults()
+	case o.Failed != nil:
+		v.printFailure(*o.Failed)
+	case o.Result == workflow.Stalled:
+		v.printFailure(o.Status)
+	}
+
+	v.board = nil
+	v.isRollingBack = false
+	v.printOutcome(o)
+
+	if v.showLogs != nil {
+		v.continueInForeground(o)
+	}
+}
+
+func (v *serviceView) printOutcome(o workflow.Outcome) {
+	switch o.Result {
+	case workflow.Running, workflow.RolledOut:
+		v.printSuccess(o)
+		return
+
+	case workflow.Replaced:
+		v.out.printWrapped("", i18n.Textf("This release did not finish: %s", o.Reason))
+
+	case workflow.RolledBack:
+		v.printRolledBack(o.Status)
+
+	case workflow.RollbackFailed:
+		v.out.printWrapped("", i18n.Join(" ", "The update failed, and so did the rollback.", o.Reason))
+		v.printServing(o.Status)
+		v.out.notify("Details: %s", v.out.selector.Command("status"))
+
+	case workflow.Stalled:
+		v.printStalled(o.Status)
+	}
+
+	if v.failedService != "" {
+		v.out.notify("Full log: %s", v.out.selector.CommandWith("logs", shellword.Join(v.failedService)))
+	}
+}
+
+// printSuccess prints which release is running. The address of an environment follows as the last line of the command.
+func (v *serviceView) printSuccess(o workflow.Outcome) {
+	st := o.Status
+	p := v.plan
+	isSimulated := st.Recipes == api.Simulated
+
+	switch {
+	case p.Request.Back && o.Release == 0:
+		v.out.print("Nothing to roll back: that release is already running.")
+	case p.Version != nil && o.Release != 0:
+		v.out.print("Rolled back to v%d, as release v%d.", p.Version.Release, st.Release.Number)
+	case st.Environment != "" && o.Release == 0:
+		v.out.print("%s is up to date.", i18n.Textf("%s %s", v.placeOf(st.Name), versionOf(st)))
+	case st.Environment != "" && p.New:
+		v.out.print("Deployed %s.", versionOf(st))
+	case st.Environment != "":
+		v.out.print("Deployed %s. To undo: %s", versionOf(st), v.out.selector.Command("rollback"))
+	}
+
+	if st.Environment == "" {
+		v.printLabAddress(st, o.Release == 0)
+	}
+
+	if st.Outdated() > 0 && !st.Rollout.Open() {
+		v.out.notify("Some services still run the previous version. To restart them: %s",
+			v.out.selector.Apply("--restart"))
+	}
+	if isSimulated {
+		v.out.notify("This was only simulated: no program of the application is running.")
+	}
+	if p.New && st.Environment == "" && v.until != "" {
+		v.out.notify("Logs: %s    Stop: %s", v.out.selector.CommandWith("logs", "-f"), v.out.selector.Removal())
+	}
+}
+
+// printLabAddress prints that a lab is running, and on which ports.
+func (v *serviceView) printLabAddress(st api.Status, isUnchanged bool) {
+	release := strings.TrimSpace(st.Name + " " + versionOf(st))
+	address := addressOf(st)
+
+	switch {
+	case address == "" && isUnchanged:
+		v.out.print("%s is up to date and running", release)
+	case address == "":
+		v.out.print("%s is running", release)
+	case isUnchanged:
+		v.out.print("%s is up to date and running at %s", release, address)
+	default:
+		v.out.print("%s is running at %s", release, address)
+	}
+
+	for _, s := range st.Services() {
+		for _, r := range s.Replicas {
+			others := slices.DeleteFunc(slices.Clone(r.Host.Endpoints), func(e string) bool { return e == st.Endpoint })
+			if len(others) > 0 {
+				v.out.print("  %s: %s", names.Label(st, r.Path), strings.Join(others, "  "))
+			}
+		}
+	}
+}
+
+// versionOf returns the name of the current release, such as v3, or "" if the manager is too old to have releases.
+func versionOf(st api.Status) string {
+	if st.Release.Number == 0 {
+		return ""
+	}
+
+	return fmt.Sprintf("v%d", st.Release.Number)
+}
+
+// addressOf returns the address of an application as it is written in a sentence, or "".
+func addressOf(st api.Status) string { return strings.TrimSuffix(st.Endpoint, "/") }
+
+// printFailure prints the final rows of a release that has failed, and the cause of each failure once.
+func (v *serviceView) printFailure(st api.Status) {
+	if v.board == nil {
+		return
+	}
+
+	v.board.Fail(st, time.Now())
+	v.printResults()
+	v.board = nil
+
+	var printed []string
+	failures := progress.Failures(st)
+	for _, f := range failures {
+		v.down[f.Name] = true
+
+		essence := digitsPattern.ReplaceAllString(f.Cause.String()+strings.Join(f.Output, "\n"), "")
+		if !slices.Contains(printed, essence) { // services that share an image fail in the same way
+			printed = append(printed, essence)
+			v.printDetails(st, f)
+		}
+	}
+
+	if len(failures) == 0 {
+		v.printObstacle(st)
+	}
+
+	if trouble := display.TroubleText(st, v.out.selector, true); trouble != "" {
+		v.out.print("\n%s", strings.TrimSuffix(v.streams.Text(trouble), "\n"))
+	}
+
+	v.out.print("")
+}
+
+// printDetails prints why a service has failed, with the last lines of its output.
+func (v *serviceView) printDetails(st api.Status, f present.ServiceSummary) {
+	v.out.print("")
+	v.printCause(f)
+
+	for _, line := range f.Output {
+		v.out.print("  %s", line)
+	}
+
+	k := slices.IndexFunc(st.Instances, func(i api.Instance) bool { return i.Path == f.Path })
+	if k >= 0 && st.Instances[k].Cause.File != "" {
+		v.out.print("  %s", i18n.Textf("in %s", causePlace(st.Instances[k].Cause)))
+	}
+
+	if v.failedService == "" && (len(f.Output) > 0 || f.ExitCode != 0) {
+		v.failedService = f.Name
+	}
+}
+
+// printCause prints the cause of a failure, unless the exit code in its row and the output of the program say it all.
+func (v *serviceView) printCause(f present.ServiceSummary) {
+	if f.ExitCode == 0 || len(f.Output) == 0 {
+		v.out.printWrapped("  ", i18n.Textf("%s: %s", f.Name, f.Cause))
+	}
+}
+
+// printObstacle prints why a release makes no progress although no service has failed.
+func (v *serviceView) printObstacle(st api.Status) {
+	v.out.print("")
+
+	if reason := st.Rollout.ReasonText; reason != "" && st.Rollout.State != manager.RolloutDone {
+		v.out.printWrapped("  ", reason)
+	} else if v.failureReason != "" {
+		v.out.printWrapped("  ", v.failureReason)
+	}
+
+	if started, all := st.Started(); started < all {
+		v.out.printNotStarted(st)
+	}
+}
+
+// printRolledBack prints that the previous release serves, and what the rollback could not undo.
+func (v *serviceView) printRolledBack(st api.Status) {
+	if st.Rollback == nil { // an older manager
+		v.out.print("Update failed; rolled back to the previous release.")
+		return
+	}
+
+	switch address := addressOf(st); {
+	case address == "":
+		v.out.print("Update failed; rolled back to v%d, which is running.", st.Rollback.To)
+	case v.plan.Seamless():
+		v.out.print("Update failed; rolled back to v%d, which is still serving %s", st.Rollback.To, address)
+	default:
+		v.out.print("Update failed; rolled back to v%d, which is serving %s", st.Rollback.To, address)
+	}
+
+	for _, warning := range st.Rollback.Warnings {
+		v.printSigned("!", warning)
+	}
+}
+
+// printStalled prints the end of a release that makes no more progress and was not rolled back.
+func (v *serviceView) printStalled(st api.Status) {
+	r := st.Rollout
+	isPausedByUser := r.State == manager.RolloutPaused && !r.Failed
+	isFirst := v.plan.New || v.hasNoGoodRelease(v.background)
+
+	switch {
+	case isPausedByUser:
+		v.out.print("The rollout is paused.")
+	case isFirst:
+		v.out.print("%s did not start.", v.placeOf(st.Name))
+	case v.plan.Request.Back:
+		v.out.print("The rollback failed.")
+	default:
+		v.out.print("Update failed, and was not rolled back.")
+	}
+
+	v.printServing(st)
+
+	switch {
+	case isPausedByUser || (r.Open() && (r.NoReturn != "" || r.Returning)):
+		v.out.notify(present.RolloutAdvice(r, v.out.selector.CommandWith))
+	case v.lab.watch:
+	case isFirst || v.plan.Request.Back:
+		v.out.notify("Fix the cause, then run: %s", v.retryCommand())
+	default:
+		v.out.notify("Fix the cause and run %s, or roll back with %s", v.retryCommand(),
+			v.out.selector.Command("rollback"))
+		v.suggestAutomaticRollback(st)
+	}
+}
+
+// retryCommand returns the command line that applies the files again.
+func (v *serviceView) retryCommand() string {
+	if v.environment == "" {
+		return v.out.selector.Apply("-d")
+	}
+
+	return v.out.selector.Apply()
+}
+
+// printServing prints which services are running and which are not, after a failure that has left both kinds.
+func (v *serviceView) printServing(st api.Status) {
+	var running, down []string
+	for _, s := range present.Services(st) {
+		switch {
+		case s.Job:
+		case s.Ready > 0:
+			running = append(running, s.Name)
+		default:
+			down = append(down, s.Name)
+		}
+	}
+
+	switch address := addressOf(st); {
+	case len(down) == 0 && address != "":
+		v.out.printWrapped("", i18n.Textf("Still running: %s, at %s", strings.Join(running, ", "), address))
+	case len(down) == 0 && len(running) > 0:
+		v.out.printWrapped("", i18n.Textf("Still running: %s", strings.Join(running, ", ")))
+	case len(running) > 0:
+		v.out.printWrapped("", i18n.Textf("Running: %s. Not running: %s.", strings.Join(running, ", "),
+			strings.Join(down, ", ")))
+	}
+}
+
+// continueInForeground says what the command does from now on, and starts to print the logs.
+func (v *serviceView) continueInForeground(o workflow.Outcome) {
+	if o.Result == workflow.RolledBack {
+		clear(v.down)
+	}
+
+	defer v.showLogs() // for each manager
+
+	if v.isInForeground {
+		return
+	}
+	v.isInForeground = true
+
+	var activity i18n.Text = "Showing the logs."
+	if v.lab.watch {
+		activity = "Watching for changes."
+	}
+
+	if v.removesOnInterrupt() {
+		v.out.notify("%s Press Ctrl-C to stop %s.", activity, v.appName)
+	} else {
+		v.out.notify("%s Press Ctrl-C to exit; %s keeps running.", activity, v.appName)
+	}
+
+	if !v.output.showLogs && !o.Succeeded() { // the output of the failure was just printed
+		v.logs.since = time.Now()
+	}
+}

@@ -1,0 +1,157 @@
+package workflow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+)
+
+// Goal is how far Follow follows a release.
+type Goal int
+
+// These are the goals.
+const (
+	UntilRolledOut Goal = iota // the steps of the plan are done
+	UntilRunning               // and every service is running
+)
+
+// Result is how a release has ended.
+type Result int
+
+// These are the results. The zero value means that the result is not known.
+const (
+	RolledOut  Result = iota + 1 // the goal UntilRolledOut is reached
+	Running                      // every service is running
+	Stalled                      // the release makes no more progress, and is still the current one
+	RolledBack                   // the release has failed, and the previous one is running
+	// RollbackFailed means that the release has failed, and that the previous one does not run either.
+	RollbackFailed
+	Replaced // another release has taken its place before it was finished
+)
+
+// Outcome is the end of a release.
+type Outcome struct {
+	Result  Result
+	Release int        // 0 if the plan needed no release
+	Status  api.Status // the status at the end
+	// Failed is the status at the time of the failure, if a rollback has followed.
+	Failed *api.Status
+	// Reason is the manager's explanation for RollbackFailed and Replaced. It may be empty.
+	Reason i18n.Text
+}
+
+// Succeeded reports whether the release has reached its goal.
+func (o Outcome) Succeeded() bool { return o.Result == RolledOut || o.Result == Running }
+
+// Err returns nil if the release has reached its goal, and an error for clients that do not show the outcome otherwise.
+func (o Outcome) Err() error {
+	switch {
+	case o.Succeeded():
+		return nil
+	case o.Reason != "":
+		return i18n.Errorf("%s", o.Reason)
+	}
+
+	return api.ErrStuck
+}
+
+// Follow reports the progress of a release until it has reached the goal or has failed, including an automatic
+// rollback. release may be 0 if the plan needed none. The last event is Finished. An error means that the outcome is
+// not known; Follow can then be called again, even with another manager.
+func (w *Workflow) Follow(ctx context.Context, release int, goal Goal, observe Observer) (Outcome, error) {
+	outcome, err := w.follow(ctx, release, goal, observe)
+	if err != nil {
+		outcome = Outcome{Release: release}
+	}
+
+	observe(Finished{outcome, err})
+	return outcome, err
+}
+
+func (w *Workflow) follow(ctx context.Context, release int, goal Goal, observe Observer) (Outcome, error) {
+	outcome := Outcome{Result: RolledOut, Release: release}
+
+	if release != 0 {
+		err := w.followRollout(ctx, &outcome, goal, observe)
+		if err != nil {
+			return outcome, err
+		}
+	}
+
+	if outcome.Result == RolledBack || (outcome.Result == RolledOut && goal == UntilRunning) {
+		err := w.Client.AwaitStarted(ctx)
+		if err != nil && !errors.Is(err, api.ErrStuck) {
+			return outcome, err
+		}
+
+		outcome.Result = resultAfterStart(outcome.Result, err == nil)
+	}
+
+	var err error
+	outcome.Status, err = w.Client.Status(ctx)
+	return outcome, err
+}
+
+// resultAfterStart returns the result of a finished rollout or rollback, once it is known whether everything runs.
+func resultAfterStart(rollout Result, allRunning bool) Result {
+	switch {
+	case rollout == RolledBack && allRunning:
+		return RolledBack
+	case rollout == RolledBack:
+		return RollbackFailed
+	case allRunning:
+		return Running
+	}
+
+	return Stalled
+}
+
+// followRollout passes the manager's reports about a release to the observer, and records them in outcome.
+func (w *Workflow) followRollout(ctx context.Context, outcome *Outcome, goal Goal, observe Observer) error {
+	var failed *api.Status
+
+	q := api.RolloutQuery{Release: outcome.Release, Started: goal == UntilRunning}
+	err := client.Stream(ctx, w.Client, api.GetRollout, q, func(part api.ApplyPart) error {
+		switch {
+		case part.Text != "":
+			observe(RolloutProgress{part.Kind, part.Text})
+		case part.Waiting != nil:
+			observe(HostsWaiting{*part.Waiting})
+		case part.Stuck:
+			outcome.Result = Stalled
+			failed = cmp.Or(part.Status, &api.Status{})
+		case part.Back != nil:
+			outcome.Result = RollbackFailed // until the manager reports its success
+			outcome.Failed = cmp.Or(failed, &api.Status{})
+			observe(RollingBack{*outcome.Failed, *part.Back})
+		case part.Rehearsal != nil:
+			observe(RollbackSimulated{*part.Rehearsal})
+		case part.Returned:
+			outcome.Result = RolledBack
+			outcome.Failed = failed
+		}
+
+		return nil
+	})
+
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil, errors.Is(err, api.ErrEnded), errors.Is(err, client.ErrConnection):
+		return err
+	case failed != nil:
+		outcome.Result = RollbackFailed
+		outcome.Failed = failed
+	case errors.Is(err, api.ErrReplaced):
+		outcome.Result = Replaced
+	default:
+		return err
+	}
+
+	outcome.Reason = i18n.FromError(err)
+	return nil
+}
