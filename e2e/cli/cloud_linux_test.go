@@ -158,7 +158,7 @@ func TestAPlanAboveTheBudgetIsRefused(t *testing.T) {
 	}
 
 	said = a.typed(t, a.dir, a.program+" push --to cloud; test $? = 2", "y")
-	if strings.Contains(said, "Do this in cloud?") || len(a.instances(t)) > 0 {
+	if strings.Contains(said, "Deploy?") || len(a.instances(t)) > 0 {
 		t.Errorf("push offers the plan:\n%s", said)
 	}
 }

@@ -46,7 +46,7 @@ func newProject(t *testing.T, login []string) project {
 
 	name := filepath.Base(home)
 	p := project{t, filepath.Join(home, name), append(login,
-		"HOME="+home, "XDG_STATE_HOME="+home, "XDG_CONFIG_HOME="+home, "SSH_AUTH_SOCK=", "LC_ALL=C.UTF-8")}
+		"HOME="+home, "XDG_STATE_HOME="+home, "XDG_CONFIG_HOME="+home, "SSH_AUTH_SOCK=", "LC_ALL=C.UTF-8", clitest.Events)}
 	must(t, os.Mkdir(p.dir, 0o755))
 	t.Cleanup(func() { // there may be no lab and no image
 		_ = p.command("down", "--volumes").Run()

@@ -20,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/sys/freeport"
 	"github.com/roboconf/workbench/internal/testing/testenv"
+	"github.com/roboconf/workbench/internal/testing/clitest"
 )
 
 const staging = "--at=staging"
@@ -61,7 +62,8 @@ func newEmptyProject(t testing.TB, name string) *project {
 	p.must(listener.Close())
 	p.environ = append(os.Environ(), "XDG_STATE_HOME="+filepath.Join(top, "state"),
 		"XDG_CONFIG_HOME="+filepath.Join(top, "config"),
-		"XDG_DATA_HOME="+filepath.Join(top, "data"), "LC_ALL=C", "COMPOSE_BAKE=false")
+		"XDG_DATA_HOME="+filepath.Join(top, "data"), "LC_ALL=C", "COMPOSE_BAKE=false",
+		clitest.Events)
 	p.must(os.Mkdir(p.dir, 0o755))
 
 	t.Cleanup(func() {

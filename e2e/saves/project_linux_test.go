@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/internal/sys/freeport"
 	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/internal/testing/wait"
+	"github.com/roboconf/workbench/internal/testing/clitest"
 )
 
 // project is a git repository, with a user who has a state of their own.
@@ -101,7 +102,8 @@ func (p project) command(program string, args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
 	cmd.Dir = p.dir
 	cmd.Env = append(os.Environ(), "XDG_STATE_HOME="+p.top+"/state", "XDG_CONFIG_HOME="+p.top+"/config",
-		"XDG_DATA_HOME="+p.top+"/data", "XDG_CACHE_HOME="+p.top+"/cache", "LC_ALL=C", "COMPOSE_BAKE=false")
+		"XDG_DATA_HOME="+p.top+"/data", "XDG_CACHE_HOME="+p.top+"/cache", "LC_ALL=C", "COMPOSE_BAKE=false",
+		clitest.Events)
 
 	return cmd
 }

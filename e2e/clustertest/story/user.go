@@ -45,7 +45,7 @@ type User struct {
 func NewUser(t testing.TB, bed *clustertest.Bed, dir string, env ...string) *User {
 	t.Helper()
 	home := t.TempDir()
-	env = append([]string{"XDG_STATE_HOME=" + home, "XDG_CONFIG_HOME=" + home, "PWD=" + dir}, env...)
+	env = append([]string{"XDG_STATE_HOME=" + home, "XDG_CONFIG_HOME=" + home, "PWD=" + dir, clitest.Events}, env...)
 	t.Cleanup(func() { testenv.KeepLogs(t, home) })
 	env = slices.Concat(os.Environ(), []string{"LC_ALL=C.UTF-8"}, env)
 	return &User{Dir: dir, bed: bed, Program: e2e.Program(t, "roboconf"), env: env}
