@@ -284,7 +284,7 @@ func TestLabOfAReleasedManager(t *testing.T) {
 		return fmt.Errorf("last entry %v; %d lines; machines %v", v.Trace.At(v.Len-1), v.Printed, v.Machines)
 	})
 
-	if st, err := in.Client.Status(t.Context()); err != nil || st.Pid != pid {
+	if st, err := in.Workflow.Client.Status(t.Context()); err != nil || st.Pid != pid {
 		t.Errorf("the manager was process %d, and is %d: %v", pid, st.Pid, err)
 	}
 }
