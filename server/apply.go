@@ -107,7 +107,7 @@ func (d managedApp) handleApply(ctx context.Context, q api.ApplyRequest, sendPar
 		err = i18n.Errorf("allow the application to use the host of the manager: %w", err)
 		if d.Environment != "" {
 			err = i18n.Errorf("%w; an administrator can run this with these files: %s", err,
-				shellword.Join("roboconf", "trust", "add", "--at", d.Environment))
+				shellword.Join("roboconf", "trust", "add", "-e", d.Environment))
 		}
 		return err
 	}

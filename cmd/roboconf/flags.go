@@ -51,8 +51,7 @@ func replaceInHelp(cmd *cobra.Command, declared *pflag.Flag, name, shorthand str
 
 // addHiddenSpelling adds a spelling that the help does not show.
 func addHiddenSpelling(cmd *cobra.Command, declared *pflag.Flag, name, shorthand string) {
-	cli.AddSpelling(cmd, declared, cli.Spelling{Name: name, Shorthand: shorthand, Usage: declared.Usage})
-	cmd.Flag(name).Hidden = true
+	cli.AddSpelling(cmd, declared, cli.Spelling{Name: name, Shorthand: shorthand, Hidden: true})
 }
 
 // addEnvironmentSpelling adds -e and --env, and whichever of --at and --to the command has not declared.

@@ -39,7 +39,7 @@ func TestCommonFlagsMeanTheSameEverywhere(t *testing.T) {
 		for _, cmd := range allCommands(rootCommand(cli.Streams{}, newHost(nil)))[1:] {
 			has := func(name string) bool { return cmd.Flag(name) != nil && cli.HasOwnValue(cmd.Flag(name)) }
 			at := slices.IndexFunc(tt.declared, has)
-			if at < 0 {
+			if at < 0 || onlyGroups(cmd) {
 				continue
 			}
 
@@ -55,6 +55,9 @@ func TestCommonFlagsMeanTheSameEverywhere(t *testing.T) {
 		}
 	}
 }
+
+// onlyGroups reports whether a command declares its flags only for its subcommands.
+func onlyGroups(cmd *cobra.Command) bool { return cmd.HasSubCommands() && cmd.HasPersistentFlags() }
 
 func checkFlagValue(t *testing.T, line, name, want string) {
 	t.Helper()
@@ -72,7 +75,7 @@ func checkFlagValue(t *testing.T, line, name, want string) {
 
 func TestJSONFlagSetsTheFormat(t *testing.T) {
 	for _, cmd := range allCommands(rootCommand(cli.Streams{}, newHost(nil))) {
-		if cmd.Flag("format") != nil && commandName(cmd) != "graph" {
+		if cmd.Flag("format") != nil && commandName(cmd) != "graph" && !onlyGroups(cmd) {
 			checkFlagValue(t, "--json "+commandName(cmd), "format", "json")
 		}
 	}

@@ -28,7 +28,7 @@ var helpGroups = []struct{ title, commands string }{
 	},
 	{
 		"Look at what runs, here or with --at ENVIRONMENT:",
-		"status open why logs history rules exec forward shell drift",
+		"status open why logs releases rules exec port forward shell drift",
 	},
 	{
 		"Operate and repair it:",
@@ -39,7 +39,7 @@ var helpGroups = []struct{ title, commands string }{
 // aliases maps commands at any level to the other name under which they are commonly known. A word with several
 // meanings is not an alias, and is only listed in commandSynonyms.
 var aliases = map[string]string{
-	"back": "rollback", "rollback": "back", "check": "validate", "sim": "simulate", "status": "ps", "history": "releases",
+	"back": "rollback", "rollback": "back", "check": "validate", "sim": "simulate", "status": "ps", "releases": "history",
 	"forward": "port-forward", "list": "ls", "remove": "rm",
 }
 
@@ -85,7 +85,6 @@ func applyGrammar(cmd *cobra.Command, s cli.Streams, h *reach.Host) {
 	if !cmd.Runnable() { // cobra would answer any argument with the help and exit code 0
 		cmd.Args = cli.UnknownSubcommand
 		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
-		addCommonFlags(cmd)
 		return
 	}
 

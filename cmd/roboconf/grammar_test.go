@@ -59,7 +59,7 @@ func TestWrongArgumentsOfCloudCommands(t *testing.T) {
 	for _, tt := range []struct{ args, want string }{
 		{"orphans --format xml", "unknown format"},
 		{"drift --format xml", "unknown format"},
-		{"doctor shop", "roboconf doctor shop --at NAME"},
+		{"doctor shop", "roboconf doctor shop -e NAME"},
 	} {
 		var said strings.Builder
 		code := run(strings.Fields(tt.args), cli.Streams{In: strings.NewReader(""), Out: &said, Err: &said})

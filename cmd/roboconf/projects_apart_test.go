@@ -45,7 +45,7 @@ var exampleArguments = map[string]string{
 	"env add": "prod --on docker", "env prices": "staging", "env role": "staging", "env remove": "staging",
 	"push": "--plan --to staging", "plan": "--to staging", "diff": "--to staging", "back": "--yes",
 	"down": "--volumes", "destroy": "--volumes --at staging", "clean": "--yes",
-	"config set": "MODE=test", "config unset": "MODE", "config import": "missing",
+	"config set": "MODE=test", "config get": "MODE", "config unset": "MODE", "config import": "missing",
 	"secret set": "key --lab", "secret remove": "key --lab", "login": "no-address --at staging",
 	"logout": "--at staging",
 	"exec":   "server -- true", "forward": "server 80", "shell": "/vm -- true", "open": "--print",

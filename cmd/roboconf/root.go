@@ -121,7 +121,7 @@ func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	deployed := []*cobra.Command{
 		operate.DownCommand(s, h), operate.DestroyCommand(s, h),
 		operate.RulesCommand(s, h), operate.DriftCommand(s, h),
-		operate.HistoryCommand(s, h), operate.OrphansCommand(s, h), operate.CleanCommand(s, h),
+		operate.ReleasesCommand(s, h), operate.OrphansCommand(s, h), operate.CleanCommand(s, h),
 	}
 
 	operating := []*cobra.Command{
@@ -129,6 +129,7 @@ func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 		operate.RunCommand(s, h), open, access.TokenCommand(s, h), exec, forward, operate.GiveUpCommand(s, h),
 		status, control.RestartCommand(s, h), control.StopCommand(s, h), control.StartCommand(s, h),
 		control.ScaleCommand(s, h),
+		access.PortCommand(s, h),
 	}
 
 	reach.AddEnvironmentFlag(s, slices.Concat(deployed, operating)...)

@@ -119,7 +119,7 @@ func flagError(cmd *cobra.Command, err error) error {
 
 	typed := missing.GetSpecifiedName()
 	if cmd.Name() == "up" && slices.Contains([]string{"e", "env", "at", "to"}, typed) {
-		advice = "up runs on this host; for an environment, use roboconf push --to ENVIRONMENT"
+		advice = "up runs on this host; for an environment, use roboconf push -e ENVIRONMENT"
 	} else if name := similarFlag(cmd, typed); name != "" {
 		advice = i18n.Textf("did you mean --%s?", name)
 	}

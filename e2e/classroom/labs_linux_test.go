@@ -49,7 +49,7 @@ func TestFiveStudentsOnOneHost(t *testing.T) {
 	together(t, students, func(s *student) error {
 		return s.run("init", "env add practice --on docker", "up --until started --free-ports")
 	})
-	together(t, students, func(s *student) error { return s.run("push --to practice --yes --free-ports") })
+	together(t, students, func(s *student) error { return s.run("push -e practice --yes --free-ports") })
 	testenv.NoRetry(t)
 	together(t, students, (*student).visit)
 	together(t, students[1:3], (*student).leave)
@@ -141,7 +141,7 @@ func (s *student) run(commands ...string) error {
 }
 
 func (s *student) leave() error {
-	return errors.Join(s.run("down --volumes"), s.run("down --volumes --at practice --confirm practice"))
+	return errors.Join(s.run("down --volumes"), s.run("down --volumes -e practice --confirm practice"))
 }
 
 // visit checks that lab and environment have a port, an image and a volume of their own.

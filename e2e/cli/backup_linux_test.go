@@ -73,7 +73,7 @@ func TestRestoredManagerTakesOver(t *testing.T) {
 	p.roboconf(t, "", "do", "--site", on, "stop", "/db/data")
 	wait.True(t, "the end of all services", func() bool { return len(strings.Fields(p.processes(t))) == 3 })
 	p.push(t)
-	p.roboconf(t, "its machines are removed", "down", on)
+	p.roboconf(t, "Stopped and removed", "down", on)
 }
 
 // processes returns the ids of the agents and the services.

@@ -218,7 +218,7 @@ func TestCommandsInACloud(t *testing.T) {
 	})
 	a.finds(t, "machine is gone", "drift", "--at", "cloud", a.dir)
 
-	a.roboconf(t, "its machines are removed", "down", "--at", "cloud", a.dir)
+	a.roboconf(t, "Stopped and removed", "down", "--at", "cloud", a.dir)
 	if left := a.instances(t); len(left) > 0 {
 		t.Errorf("left in the cloud: %q", left)
 	}
@@ -258,7 +258,7 @@ func TestHybrid(t *testing.T) {
 			a.roboconf(t, "the database is "+database[1], "logs", "--site", a.dir, "--at", name, web)
 		}
 		a.roboconf(t, "shop-web1-", "shell", "--site", a.dir, "--at", name, "/web1", "hostname")
-		a.roboconf(t, "its machines are removed", "down", "--at", name, a.dir)
+		a.roboconf(t, "Stopped and removed", "down", "--at", name, a.dir)
 		hosts.CheckNoLeftovers(t)
 		if left := a.instances(t); len(left) > 0 {
 			t.Errorf("left in the cloud: %q", left)

@@ -43,7 +43,7 @@ func TestVolumesInACloud(t *testing.T) {
 	if made, _ := filepath.Glob(filepath.Join(a.machines, "i-*")); len(made) != 2 {
 		t.Errorf("two machines are needed; %q were created", made)
 	}
-	a.roboconf(t, "its machines are removed", "down", "--at", "cloud", a.dir)
+	a.roboconf(t, "Stopped and removed", "down", "--at", "cloud", a.dir)
 
 	renamed := a.dir + "-renamed"
 	environments := filepath.Join(a.dir, ".roboconf", "environments")
@@ -106,7 +106,7 @@ func TestVolumesOfTheModelInACloud(t *testing.T) {
 	}
 
 	said = a.roboconf(t, "the volume "+id+" of /db is kept", "destroy", "--at", "cloud", a.dir)
-	contains(said, "costs until it is removed", "roboconf volume remove", " --at cloud "+id)
+	contains(said, "costs until it is removed", "roboconf volume remove", " -e cloud "+id)
 	a.roboconf(t, id, "volume", "list", "--site", a.dir, "--at", "cloud")
 	a.roboconf(t, "data of /db: the one of 2", "plan", "--to", "cloud", a.dir)
 	environments := filepath.Join(a.dir, ".roboconf", "environments")
@@ -118,7 +118,7 @@ func TestVolumesOfTheModelInACloud(t *testing.T) {
 	a.roboconf(t, "removed "+id, remove...)
 
 	a.roboconf(t, "data of /db: new", "push", "--yes", "--to", "cloud", a.dir)
-	said = a.roboconf(t, "its machines are removed", "destroy", "--volumes", "--at", "cloud", a.dir)
+	said = a.roboconf(t, "Stopped and removed", "destroy", "--volumes", "--at", "cloud", a.dir)
 	if left := volumes(); left != nil || strings.Contains(said, "kept") {
 		t.Errorf("the volumes %v are left\n%s", left, said)
 	}

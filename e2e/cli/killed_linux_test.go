@@ -28,7 +28,7 @@ func TestDownAfterAKilledUp(t *testing.T) {
 			dir := lampOnAnyPort(t)
 			u := newUser(t)
 			f := u.killUp(t, dir, when)
-			for _, want := range []string{"its machines are removed", "nothing to undeploy"} {
+			for _, want := range []string{"Stopped and removed", "There is nothing to stop"} {
 				t.Log(u.roboconfIn(t, t.TempDir(), want, "down", "Lamp"))
 			}
 

@@ -88,7 +88,7 @@ func TestKilledManagerElsewhere(t *testing.T) {
 // down removes the application, and what its recipes wrote.
 func (p *staging) down(t *testing.T) {
 	t.Helper()
-	p.roboconf(t, "its machines are removed", "down", "--at", "staging", p.dir)
+	p.roboconf(t, "Stopped and removed", "down", "--at", "staging", p.dir)
 	p.CheckNoLeftovers(t)
 	p.everywhere(t, "rm -f /tmp/told /tmp/hang")
 }

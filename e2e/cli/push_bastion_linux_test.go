@@ -144,7 +144,7 @@ func TestPushThroughABastion(t *testing.T) {
 		}
 		return nil
 	})
-	p.roboconf(t, "its machines are removed", "down", on)
+	p.roboconf(t, "Stopped and removed", "down", on)
 	p.CheckNoLeftovers(t)
 }
 
@@ -159,6 +159,6 @@ func TestManagerOnTheBastion(t *testing.T) {
 		"target = three\nmanager = ssh://root@bastion\n")
 	p.roboconf(t, "4 of 4 started", "push", "--yes", "--to", "staging", p.dir)
 	p.roboconf(t, "the database is "+p.Addresses[0], "logs", "--site", p.dir, "--at", "staging", "/web")
-	p.roboconf(t, "its machines are removed", "down", "--at", "staging", p.dir)
+	p.roboconf(t, "Stopped and removed", "down", "--at", "staging", p.dir)
 	p.CheckNoLeftovers(t)
 }

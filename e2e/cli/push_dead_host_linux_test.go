@@ -99,7 +99,7 @@ func TestDeadHost(t *testing.T) {
 	})
 	clone := *p
 	clone.user = newUser(t)
-	clone.says(t, 1, "roboconf clean --at staging --lost", "plan")
+	clone.says(t, 1, "roboconf clean -e staging --lost", "plan")
 	p.says(t, 0, "the volume "+spare+":/srv/db of /db is kept", "destroy")
 	p.says(t, 0, "removed", "volume", "remove", first+":/srv/db")
 	clone.says(t, 0, "/db returns to its data on "+spare, "push", "--yes")

@@ -37,7 +37,7 @@ func TestDownWithHostsAway(t *testing.T) {
 		t.Fatalf("down with a machine on a host that is away: %v", err)
 	}
 
-	said = p.roboconf(t, "its machines are removed", "down", on, "--lost", p.Addresses[0])
+	said = p.roboconf(t, "Stopped and removed", "down", on, "--lost", p.Addresses[0])
 	t.Log(said)
 	if !strings.Contains(said, p.Addresses[0]+" is given up") ||
 		!strings.Contains(said, p.Addresses[3]+" could not be asked") {
@@ -73,5 +73,5 @@ func TestHostRestartsWithoutManager(t *testing.T) {
 	p.Restart(t, web)
 	wait.True(t, "the second start of the site", func() bool { return starts(web) == twice })
 	p.roboconf(t, "4 of 4 started", "push", "--yes", "--to", "staging", p.dir)
-	p.roboconf(t, "its machines are removed", "down", "--at", "staging", p.dir)
+	p.roboconf(t, "Stopped and removed", "down", "--at", "staging", p.dir)
 }

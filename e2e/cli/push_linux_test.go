@@ -109,7 +109,7 @@ func TestPush(t *testing.T) {
 	p.roboconf(t, "6 of 6 started", "status", "--wait", "120s", on)
 	p.shrinks(t)
 
-	p.roboconf(t, "its machines are removed", "down", on)
+	p.roboconf(t, "Stopped and removed", "down", on)
 	p.CheckNoLeftovers(t)
 }
 
@@ -287,7 +287,7 @@ func (p *staging) needsPermission(t *testing.T) {
 	refused := func() {
 		t.Helper()
 		said, err := p.try(t, "plan", "--to", "staging", p.dir)
-		if err == nil || !strings.Contains(said, "run roboconf trust add "+p.dir+" --at staging") || ran() {
+		if err == nil || !strings.Contains(said, "run roboconf trust add "+p.dir+" -e staging") || ran() {
 			t.Errorf("without a permission: %v\n%s", err, said)
 		}
 	}

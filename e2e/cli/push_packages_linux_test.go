@@ -64,6 +64,6 @@ func TestPushInstallsThePackagesOfAMachine(t *testing.T) {
 		p.roboconf(t, strings.TrimSuffix("http://"+p.Addresses[0]+":"+port, ":80")+"/", push...)
 	}
 
-	p.roboconf(t, "its machines are removed", "destroy", "--at", "staging", p.dir)
+	p.roboconf(t, "Stopped and removed", "destroy", "--at", "staging", p.dir)
 	onHost("test -f /srv/db/rows")
 }

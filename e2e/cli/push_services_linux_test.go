@@ -160,7 +160,7 @@ func (p tinyHost) awaitOutput(t *testing.T, want string) {
 // destroy removes the deployment. Nothing of it may be left on the host.
 func (p tinyHost) destroy(t *testing.T) {
 	t.Helper()
-	p.roboconf(t, "its machines are removed", "destroy", "--at", "staging", p.dir)
+	p.roboconf(t, "Stopped and removed", "destroy", "--at", "staging", p.dir)
 	p.CheckNoLeftovers(t)
 	if left := p.run(t, "pgrep -a -r D,R,S tiny; ls /var/lib /etc/systemd/system | grep roboconf"); left != "" {
 		t.Errorf("left on the host:\n%s", left)

@@ -73,5 +73,5 @@ func TestPushSourceOutside(t *testing.T) {
 			t.Errorf("%s has the ignored file: %s", address, found)
 		}
 	}
-	p.roboconf(t, "its machines are removed", "down", deployment.In(p.dir, "staging"))
+	p.roboconf(t, "Stopped and removed", "down", deployment.In(p.dir, "staging"))
 }

@@ -43,17 +43,17 @@ func TestPasswordAfterTheFirstPush(t *testing.T) {
 
 	clitest.Write(t, file, plain+"embedded.sudo.password = ${secret:sudo}\n")
 	said, err := p.try(t, push...)
-	if err == nil || !strings.Contains(said, " --at staging sudo") || strings.Contains(said, "manager again") ||
+	if err == nil || !strings.Contains(said, " -e staging sudo") || strings.Contains(said, "manager again") ||
 		!strings.Contains(said, "without it: /db, /web; to use sudo, remove all machines with roboconf destroy shop") {
 		t.Fatalf("%v:\n%s", err, said)
 	}
 	set := p.command(t, "secret", "set", "sudo")
 	set.Stdin = strings.NewReader("s3cret\n")
 	succeeds(t, "", set)
-	p.roboconf(t, "its machines are removed", "destroy", "shop", "--at", "staging")
+	p.roboconf(t, "Stopped and removed", "destroy", "shop", "--at", "staging")
 	p.roboconf(t, "4 of 4 started", push...)
 	if said := p.roboconf(t, "", "push", "--plan", "--to", "staging", p.dir); strings.Contains(said, "sudo") {
 		t.Error(said)
 	}
-	p.roboconf(t, "its machines are removed", "destroy", "shop", "--at", "staging")
+	p.roboconf(t, "Stopped and removed", "destroy", "shop", "--at", "staging")
 }

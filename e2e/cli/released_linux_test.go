@@ -128,7 +128,7 @@ func TestReleasedManager(t *testing.T) {
 	}
 	today.startedTimes(t, 4, "--site", dir) // three sites, and the restart
 	today.restartsSite(t, dir)
-	today.roboconf(t, "its machines are removed", "down", dir)
+	today.roboconf(t, "Stopped and removed", "down", dir)
 	today.roboconf(t, "nothing is deployed", "status")
 }
 
@@ -146,7 +146,7 @@ func TestReleasedManagerDown(t *testing.T) {
 	parallel(t, busy)
 	today := newUser(t)
 	dir := today.released(t).upShop(t)
-	today.roboconf(t, "its machines are removed", "down", dir)
+	today.roboconf(t, "Stopped and removed", "down", dir)
 	today.roboconf(t, "nothing is deployed", "status")
 }
 
@@ -236,7 +236,7 @@ func TestReleasedManagerOnAHost(t *testing.T) {
 		t.Errorf("recipes ran again: %q before the push, %q after it", recipes, now)
 	}
 	p.restartsSite(t, p.dir, "--at", "staging")
-	p.roboconf(t, "its machines are removed", "destroy", "--at", "staging", p.dir)
+	p.roboconf(t, "Stopped and removed", "destroy", "--at", "staging", p.dir)
 	p.CheckNoLeftovers(t)
 }
 

@@ -121,9 +121,9 @@ func pushBetweenEngines(t *testing.T, laptop, server engineHost) {
 
 	mustPrint(t, ann("roboconf init --balancer none"))
 	mustPrint(t, ann("roboconf env add prod --yes --on ssh --hosts ann@"+address))
-	mustPrint(t, ann("roboconf push --to prod --yes"), "sent Web", "http://"+address+"/")
+	mustPrint(t, ann("roboconf push -e prod --yes"), "sent Web", "http://"+address+"/")
 	mustPrint(t, ann("curl -fsS "+address), "first")
 
-	mustPrint(t, ann("echo second >www/index.html; roboconf push --to prod --upgrade"), "sent Web: 0.0")
+	mustPrint(t, ann("echo second >www/index.html; roboconf push -e prod --upgrade"), "sent Web: 0.0")
 	mustPrint(t, ann("curl -fsS "+address), "second")
 }

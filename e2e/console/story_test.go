@@ -66,7 +66,7 @@ func (s story) logInAndDeploy() {
 	s.until("location.hash === '#app=Lamp'")
 	s.until("document.querySelectorAll('.picture-box[aria-label$=\"not deployed\"]').length === 3")
 	s.press("Instances", "Start all", "Confirm")
-	s.see(".banner", "Accepted: roboconf do --at staging deploy all")
+	s.see(".banner", "Accepted: roboconf do -e staging deploy all")
 	s.press("Picture")
 	s.until("document.querySelectorAll('.picture-box[data-tone=ok]').length === 3")
 	s.until("document.querySelector('.picture-window').textContent.includes(':3306')")
@@ -79,7 +79,7 @@ func (s story) logInAndDeploy() {
 
 func (s story) stopMySQLAndReadWhy() {
 	s.press("Instances", "/back/mysql", "Stop")
-	s.see("dialog", "roboconf do --at staging stop /back/mysql")
+	s.see("dialog", "roboconf do -e staging stop /back/mysql")
 	s.enter(nameQuestion, "production"+kb.Enter)
 	s.see("dialog", "That is not the name of the environment")
 	s.checkConsole("status of 412")

@@ -64,7 +64,7 @@ func TestGuidesOnAServer(t *testing.T) {
 	b.point("notes.test", b.server, b.server, b.other)
 
 	shell.Before = func(command string) {
-		if command == "roboconf backup restore --at prod" {
+		if command == "roboconf backup restore -e prod" {
 			b.loseServer(key)
 			enter()
 		}

@@ -163,7 +163,7 @@ func (c *component) interpolate(key, text string) string {
 // whereToSet returns the advice on how to set a missing variable, for use in an error message.
 func (p *project) whereToSet() i18n.Text {
 	if p.Environment != "" {
-		return i18n.Textf("export it or use roboconf config set --at %s, because an environment does not read .env",
+		return i18n.Textf("export it or use roboconf config set -e %s, because an environment does not read .env",
 			p.Environment)
 	}
 	return "export it, or set it in " + dotenvFile

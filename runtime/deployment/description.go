@@ -87,7 +87,7 @@ func (p *planner) undeployCommand(path string) string {
 	if p.Environment == "" {
 		return shellword.Join("roboconf", "do", "undeploy", path)
 	}
-	return shellword.Join("roboconf", "do", "--at", p.Environment, "undeploy", path)
+	return shellword.Join("roboconf", "do", "-e", p.Environment, "undeploy", path)
 }
 
 // machineDescription returns the packages, ports and volumes that a cloud machine or a host gets from the given model

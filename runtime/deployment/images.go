@@ -190,7 +190,7 @@ func envFileNotes(l template.Lock, environment string) (notes []planline.Line) {
 		file := l.EnvFiles[name]
 		if len(file.Lacking) > 0 {
 			notes = append(notes, planline.Warningf("%s lacks %s, because only the lab reads %s; "+
-				"use roboconf config set, or roboconf config import %s --at %s",
+				"use roboconf config set, or roboconf config import %s -e %s",
 				environment, strings.Join(file.Lacking, ", "), name, name, environment))
 		}
 

@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/sys/filelock"
 	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/removal"
@@ -393,7 +394,7 @@ func findRecord(list []Record, reference string) (Record, error) {
 }
 
 // notFoundError returns api.ErrNoDeployment with the environments in which the application runs instead, or else with
-// the deployments that exist.
+// the command that starts it.
 func notFoundError(reference, environmentName string, all []Record) error {
 	source, _ := absoluteDir(reference) // After an error, source is empty and matches no deployment.
 	var places []i18n.Text
@@ -401,26 +402,52 @@ func notFoundError(reference, environmentName string, all []Record) error {
 		switch {
 		case f.Source != source && f.Name != reference:
 		case f.Environment == "":
-			places = append(places, "on this host (leave out --at)")
+			places = append(places, "on this computer (leave out -e)")
 		default:
-			places = append(places, i18n.Textf("in %s (add --at %s)", f.Environment, shellword.Join(f.Environment)))
+			places = append(places, i18n.Textf("in %s (add -e %s)", f.Environment, shellword.Join(f.Environment)))
 		}
 	}
 
-	err := i18n.Errorf("find %q: %w", In(reference, environmentName), api.ErrNoDeployment)
+	name := DisplayName(reference)
+	running := i18n.Join(" and ", places...)
+
 	switch {
+	case len(places) > 0 && environmentName == "":
+		return api.ErrNoDeployment.Errorf("%s is not running on this computer, but it runs %s", name, running)
 	case len(places) > 0:
-		return i18n.Errorf("%w; it runs %s", err, i18n.Join(" and ", places...))
+		return api.ErrNoDeployment.Errorf("%s is not deployed in %s, but it runs %s", name, environmentName, running)
 	case environmentName != "":
-		return i18n.Errorf("%w%s%s; to deploy it: %s",
-			err, expiryHint(source, environmentName), loginHint(source, environmentName),
+		return api.ErrNoDeployment.Errorf("%s is not deployed in %s%s%s. Deploy it with `%s`.",
+			name, environmentName, expiryHint(source, environmentName), loginHint(source, environmentName),
 			environment.PushCommand(reference, environmentName))
+	case !isMissing(filepath.Join(reference, "descriptor")):
+		return NotRunningError(reference)
 	case len(all) == 0:
-		return i18n.Errorf("%w: nothing is deployed on this host; roboconf up DIR does that%s",
-			err, environment.ElsewhereHint(source))
+		return api.ErrNoDeployment.Errorf("%s is not running, and neither is any other application", name)
 	}
 
-	return i18n.Errorf("%w; there are those of %s%s", err, sourceList(all), environment.ElsewhereHint(source))
+	return api.ErrNoDeployment.Errorf("%s is not running; these applications are: %s", name, sourceList(all))
+}
+
+// NotRunningError returns api.ErrNoDeployment for the application in a folder, with the command that starts it.
+func NotRunningError(dir string) error {
+	return api.ErrNoDeployment.Errorf("%s is not running. Start it with `%s`%s.",
+		DisplayName(dir), environment.UpCommand(dir), environment.ElsewhereHint(dir))
+}
+
+// DisplayName returns the name under which users know the application that a folder or a name refers to.
+func DisplayName(reference string) string {
+	// Only the descriptor is read, because every search for a deployment that does not exist comes here.
+	text, _ := os.ReadFile(filepath.Join(reference, "descriptor", "application.properties"))
+	if name := properties.Parse(string(text)).Value("name"); name != "" {
+		return name
+	}
+
+	if dir, err := filepath.Abs(reference); err == nil && reference == "." {
+		return filepath.Base(dir)
+	}
+
+	return reference
 }
 
 func sourceList(list []Record) string {

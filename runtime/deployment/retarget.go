@@ -140,5 +140,5 @@ func (h Handle) disconnectionBlocker(next Record, app managerd.App) i18n.Text {
 	}
 
 	return i18n.Textf("%s has changed, and would cut off the agents of %s: change it back, or first run "+
-		"roboconf destroy --at %s", changed, strings.Join(paths, ", "), shellword.Join(h.Environment))
+		"roboconf destroy -e %s", changed, strings.Join(paths, ", "), shellword.Join(h.Environment))
 }

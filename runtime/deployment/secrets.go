@@ -73,7 +73,7 @@ type Owner struct {
 func OwnerOf(root, dir, environment string) (Owner, error) {
 	name := load.Dir(os.DirFS(cmp.Or(dir, ".")), load.Options{}, nil).App.Descriptor.Name
 	if name == "" || dir == "" {
-		return Owner{}, api.ErrFiles.Errorf("%s has no application; name the folder of one with --site", dir)
+		return Owner{}, api.ErrFiles.Errorf("%s has no application; name the folder of one with -C", dir)
 	}
 
 	source, err := absoluteDir(dir)

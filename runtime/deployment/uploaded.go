@@ -285,7 +285,7 @@ func (s *Running) CheckAuthor() error {
 	advice := i18n.Text("that needs the role admin")
 	if f.Environment != "" {
 		advice = i18n.Textf("that needs the role admin, unless an administrator allows it there: "+
-			"roboconf trust add --at %s", shellword.Join(f.Environment))
+			"roboconf trust add -e %s", shellword.Join(f.Environment))
 	}
 
 	return api.ErrUntrusted.Errorf("the recipes of these files would run on the host of the manager; %s", advice)
@@ -299,6 +299,6 @@ func loginHint(source, name string) i18n.Text {
 		return ""
 	}
 
-	login := shellword.Join("roboconf", "login", "ADDRESS", "--at", name)
+	login := shellword.Join("roboconf", "login", "ADDRESS", "-e", name)
 	return i18n.Textf(" on this host; if a colleague has pushed it, get a token and run %s", login)
 }

@@ -74,7 +74,7 @@ func CheckKubeconfigs(root, reference string, environment map[string]string) err
 	missing, err := TrustIn(root).Missing(In(trust.Folder(dir), name), uses)
 	if err == nil && len(missing) > 0 {
 		err = api.ErrUntrusted.Errorf("%w; to allow that, run roboconf trust add %s",
-			&trust.Needed{Folder: name, Uses: missing}, shellword.Join(dir, "--at", name))
+			&trust.Needed{Folder: name, Uses: missing}, shellword.Join(dir, "-e", name))
 	}
 
 	return err

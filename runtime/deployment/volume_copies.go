@@ -61,7 +61,7 @@ func (p *planner) volumeCopyWarnings(copies []volumeCopy) []planline.Line {
 func (f *Record) commandLine(words ...string) string {
 	words = append([]string{"roboconf"}, words...)
 	if f.Environment != "" {
-		words = append(words, "--at", f.Environment)
+		words = append(words, "-e", f.Environment)
 	}
 
 	return shellword.Join(words...)

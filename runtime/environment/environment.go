@@ -325,7 +325,7 @@ func ElsewhereHint(dir string) i18n.Text {
 	var flags []string
 	for _, name := range List(dir) {
 		if e, err := Open(dir, name); err == nil && e.Manager != (Host{}) {
-			flags = append(flags, shellword.Join("--at", name))
+			flags = append(flags, shellword.Join("-e", name))
 		}
 	}
 
@@ -333,5 +333,5 @@ func ElsewhereHint(dir string) i18n.Text {
 		return ""
 	}
 
-	return i18n.Textf("; to ask a manager elsewhere, add %s", i18n.Join(" or ", i18n.RawAll(flags)...))
+	return i18n.Textf("; for an environment, add %s", i18n.Join(" or ", i18n.RawAll(flags)...))
 }

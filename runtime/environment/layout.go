@@ -34,16 +34,24 @@ func OneServerAddedText(name string) i18n.Text {
 		"line. For one server, add another environment, or destroy this one before you add the line", name)
 }
 
-// PushCommand returns the command line that deploys an application to an environment. It omits the model folder
-// "roboconf", because commands find the model from the project's folder.
+// PushCommand returns the command line that deploys an application to an environment.
 func PushCommand(dir, name string) string {
+	return shellword.Join("roboconf", "push", "-e", name) + folderFlag(dir)
+}
+
+// UpCommand returns the command line that starts an application on this host.
+func UpCommand(dir string) string { return "roboconf up" + folderFlag(dir) }
+
+// folderFlag returns " -C DIR", or "" for the current folder. It omits the model folder "roboconf", because commands
+// find the model from the project's folder.
+func folderFlag(dir string) string {
 	if filepath.Base(dir) == "roboconf" {
 		dir = filepath.Dir(dir)
 	}
 
 	if dir == "." {
-		return shellword.Join("roboconf", "push", "--to", name)
+		return ""
 	}
 
-	return shellword.Join("roboconf", "push", "--to", name) + " " + shellword.File(dir)
+	return " -C " + shellword.File(dir)
 }

@@ -167,7 +167,7 @@ func (s *Store) validEntry(secret string) (entry, error) {
 	case secret == "":
 		return entry{}, refusal.Errorf("a token is needed: send it in the header Authorization, after Bearer")
 	case strings.HasPrefix(secret, kindLink.prefix()):
-		return entry{}, refusal.Errorf("this link was used already or has expired; roboconf open makes a new one")
+		return entry{}, refusal.Errorf("this link was used already or has expired; roboconf open --console makes a new one")
 	case strings.HasPrefix(secret, kindSession.prefix()):
 		return entry{}, refusal.Errorf("the session has ended; log in again")
 	case found:

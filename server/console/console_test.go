@@ -71,7 +71,7 @@ func TestEveryTextOfThePageHasItsFrench(t *testing.T) {
 }
 
 func TestActsAreQuotedCommands(t *testing.T) {
-	p := presenter{siteFlag: []string{"--site", "my shop"}, grant: api.Grant{Role: api.Operator}}
+	p := presenter{siteFlag: []string{"-C", "my shop"}, grant: api.Grant{Role: api.Operator}}
 	gone := p.driftCard(api.Drift{Path: "/my vm", What: "machine", Want: "running", Has: api.Gone})
 	for _, c := range []struct {
 		act           api.Act
@@ -79,14 +79,14 @@ func TestActsAreQuotedCommands(t *testing.T) {
 	}{
 		{
 			p.operationAction("", manager.Restart{Path: "/my vm/$x"}, "", ""),
-			`roboconf do --site 'my shop' restart '/my vm/$x'`, `{"operation":"restart /my vm/$x"}`,
+			`roboconf do -C 'my shop' restart '/my vm/$x'`, `{"operation":"restart /my vm/$x"}`,
 		},
 		{
 			p.ruleCard(manager.RuleStatus{Name: "a<b>"}, false).Acts[0],
-			`roboconf do --site 'my shop' accept rules 'a<b>'`, `{"operation":"accept rules a\u003cb\u003e"}`,
+			`roboconf do -C 'my shop' accept rules 'a<b>'`, `{"operation":"accept rules a\u003cb\u003e"}`,
 		},
 		{
-			gone.Acts[0], `roboconf drift --site 'my shop' --replace '/my vm'`,
+			gone.Acts[0], `roboconf drift -C 'my shop' --replace '/my vm'`,
 			`{"path":"/my vm","what":"machine","want":"running","has":"gone","choice":"replace"}`,
 		},
 	} {

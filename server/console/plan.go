@@ -116,7 +116,7 @@ func (p presenter) applyCommand(q api.PlanQuery, digest string) string {
 	case q.Back:
 		return p.commandLine("back", "--release", strconv.Itoa(q.Release), "--apply", digest)
 	case p.Environment != "":
-		words = []string{"roboconf", "push", "--to", p.Environment}
+		words = []string{"roboconf", "push", "-e", p.Environment}
 	}
 
 	if q.Restart {

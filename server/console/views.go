@@ -81,11 +81,11 @@ func (v Views) presenterFor(ctx context.Context, l api.Locale) (presenter, error
 		p.grant = grant
 	}
 
-	p.siteFlag = []string{"--site", v.Name}
+	p.siteFlag = []string{"-C", v.Name}
 	// These commands are meant to be run in the application's folder, because the manager does not know where users
 	// keep it.
 	if v.Environment != "" {
-		p.siteFlag = []string{"--at", v.Environment}
+		p.siteFlag = []string{"-e", v.Environment}
 		p.confirmName = v.Environment
 	}
 

@@ -97,7 +97,7 @@ var pageTexts = []i18n.Text{
 	"[[page]]There are no instances.",
 	"This browser is logged out, but the manager has not confirmed the end of the session.",
 	"This command opens the console and logs you in:",
-	"This link was used already or has expired. Run roboconf open for a new one.",
+	"This link was used already or has expired. Run roboconf open --console for a new one.",
 	"This manager has no such application.",
 	"This token is not valid, or has expired.",
 	"Timeline",

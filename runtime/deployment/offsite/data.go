@@ -111,7 +111,7 @@ func (d Data) repository(key string) (Repository, error) {
 
 	if missing := d.missingSecrets(settings); len(missing) > 0 {
 		return Repository{}, api.ErrSecrets.With("names", strings.Join(missing, ",")).Errorf(
-			"S3 needs the secrets %s; store each with roboconf secret set --at %s NAME",
+			"S3 needs the secrets %s; store each with roboconf secret set -e %s NAME",
 			api.Few(missing), d.Environment)
 	}
 

@@ -145,7 +145,7 @@ func (d Data) Review(ctx context.Context, handler target.BackupHandler, change C
 	}
 
 	if review.Loss.reason != "" {
-		review.Loss.reason = i18n.Textf("%s; to get the data back: roboconf backup restore --at %s",
+		review.Loss.reason = i18n.Textf("%s; to get the data back: roboconf backup restore -e %s",
 			review.Loss.reason, d.Environment)
 		review.Notes = append(review.Notes, planline.Warningf(review.Loss.reason))
 	}

@@ -126,7 +126,7 @@ func (st State) Alarms(s Settings, now time.Time) (list []i18n.Text) {
 
 // KeyReminder returns the alert that tells the user to save the key of the backups.
 func KeyReminder(environment string) i18n.Text {
-	return i18n.Textf("only the server has the key of its backups; get it with roboconf backup key --at %s",
+	return i18n.Textf("only the server has the key of its backups; get it with roboconf backup key -e %s",
 		environment)
 }
 

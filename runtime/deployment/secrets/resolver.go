@@ -155,7 +155,7 @@ func (r Resolver) Check(names []string) error {
 	if len(missing) > 0 {
 		command := "\n  roboconf secret set "
 		if r.Environment != "" {
-			command += shellword.Join("--at", r.Environment) + " "
+			command += shellword.Join("-e", r.Environment) + " "
 		}
 		return api.ErrSecrets.With("names", strings.Join(missing, ",")).Errorf(
 			"its machines need secrets that are not kept here; give them first:%s",

@@ -118,7 +118,7 @@ func (m *Manager) onlyApplication(ctx context.Context) (string, error) {
 	}
 
 	if len(names) != 1 {
-		return "", cmp.Or(err, i18n.Errorf("%s manages %s: choose one with --site",
+		return "", cmp.Or(err, i18n.Errorf("%s manages %s: choose one with -C",
 			m.address, strings.Join(names, ", ")))
 	}
 
@@ -133,7 +133,7 @@ func (m *Manager) send(ctx context.Context, request client.Request, take client.
 	}
 
 	if n.Environment != m.named.Environment && !api.Reader.Includes(request.Role) {
-		return i18n.Errorf("%s is the manager of %s: to act there, add --at %s",
+		return i18n.Errorf("%s is the manager of %s: to act there, add -e %s",
 			m.address, n.Environment, shellword.Join(n.Environment))
 	}
 
@@ -269,7 +269,7 @@ func (m *Manager) withAdvice(err error) error {
 	case errors.Is(err, api.ErrUnauthorized), errors.Is(err, api.ErrExpired):
 		return i18n.Errorf("ask %s: %w; its administrator makes a new one with roboconf token add", m.address, err)
 	case errors.Is(err, api.ErrNoApplication) && m.named.Dir != "":
-		return api.ErrNoDeployment.Errorf("ask %s: %v; roboconf push --to %s %s adds it",
+		return api.ErrNoDeployment.Errorf("ask %s: %v; roboconf push -e %s %s adds it",
 			m.address, err, shellword.Join(m.named.Environment), shellword.File(m.named.Dir))
 	}
 

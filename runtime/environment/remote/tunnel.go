@@ -114,8 +114,8 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 // notDeployedError returns api.ErrNoDeployment with advice that names the user's folder, which the gateway does not
 // know.
 func (r *Application) notDeployedError() error {
-	return i18n.Errorf("find %q: %w; to deploy it: %s",
-		r.name+"@"+r.env.Name, api.ErrNoDeployment, environment.PushCommand(r.Dir, r.env.Name))
+	return api.ErrNoDeployment.Errorf("%s is not deployed in %s. Deploy it with `%s`.",
+		r.name, r.env.Name, environment.PushCommand(r.Dir, r.env.Name))
 }
 
 // prepareHost gives the host what a request needs, and returns the tunnel. It may also complete the request's

@@ -83,7 +83,7 @@ func (c *provider) checkRivals(ctx context.Context, app string) (ok bool, err er
 	slices.Sort(paths)
 	name := other[0].Key.Domain
 	return ok, i18n.Errorf("%w: %s on the host %s, with %s; push from there, or to an environment with another name. "+
-		"If that host is gone for good: roboconf clean --at %s --lost %s",
+		"If that host is gone for good: roboconf clean -e %s --lost %s",
 		errLeased, name, cmp.Or(other[0].Origin.Manager, "unknown"), strings.Join(paths, ", "),
 		shellword.Join(o.Environment), name)
 }

@@ -128,7 +128,7 @@ func TestAHostWaitsForTheMachineOfItsData(t *testing.T) {
 
 func TestRefusalsNameTheWayToTakeOver(t *testing.T) {
 	for domain, want := range map[string]string{
-		"other": "clean --at staging --lost other",
+		"other": "clean -e staging --lost other",
 		"here":  "earlier deployment",
 	} {
 		answer := leasedTo(domain, "/db")

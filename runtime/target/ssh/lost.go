@@ -134,7 +134,7 @@ func (h *Handler) AdviseGiveUp(host string, err error) error {
 	e, ok := errors.AsType[*target.Error](err)
 	if ok && host != "" && h.Origin.Environment != "" && e.Fix == "" && (hostAnswer{err: err}).isSilent() {
 		e.Fix = i18n.Textf("if the host is gone for good: %s",
-			shellword.Join("roboconf", "give-up", host, "--at", h.Origin.Environment))
+			shellword.Join("roboconf", "give-up", host, "-e", h.Origin.Environment))
 	}
 	return err
 }

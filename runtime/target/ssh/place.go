@@ -266,11 +266,11 @@ func (p Placement) otherDeployments(answers map[string]hostAnswer, short bool) (
 				"or take it over with roboconf manage backup there and roboconf manage restore here; "+
 				"or, if that manager is lost, end its machines with %s and push again, which keeps the volumes",
 				p.App, at, cmp.Or(st.Origin.Manager, "?"),
-				shellword.Join("roboconf", "clean", "--at", at, "--lost", st.Domain))
+				shellword.Join("roboconf", "clean", "-e", at, "--lost", st.Domain))
 		case st.Domain == p.Domain && !began.IsZero() && !began.Equal(p.origin.Began) && p.Machines[st.Scope] != nil:
 			line = i18n.Textf("%s still runs %s of an earlier deployment: take that over with roboconf manage restore, "+
 				"or end it with %s, which keeps the volumes", id, st.Scope,
-				shellword.Join("roboconf", "clean", "--at", at))
+				shellword.Join("roboconf", "clean", "-e", at))
 		}
 
 		if line != "" && !slices.Contains(lines, line) {

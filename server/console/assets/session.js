@@ -37,7 +37,7 @@ async function logIn(secret, refusal) {
 export async function resume(link) {
   if (link) {
     pending = true;
-    await logIn(link, text('This link was used already or has expired. Run roboconf open for a new one.'));
+    await logIn(link, text('This link was used already or has expired. Run roboconf open --console for a new one.'));
     pending = false;
   }
   for (let failed = false; stored.token && !state.session; failed = true) {
@@ -72,9 +72,9 @@ export function loginView() {
   return h('form', {class: 'card login', onsubmit},
     h('h1', {}, text('Log in')),
     h('p', {}, text('This command opens the console and logs you in:')),
-    h('pre', {}, 'roboconf open'),
+    h('pre', {}, 'roboconf open --console'),
     h('p', {}, text('For an environment, add its name:')),
-    h('pre', {}, 'roboconf open --at NAME'),
+    h('pre', {}, 'roboconf open --console -e NAME'),
     h('label', {}, text('Or paste a token'),
       h('input', {name: 'token', type: 'password', required: '', autocomplete: 'off'})),
     h('button', {class: 'primary'}, text('Log in')));

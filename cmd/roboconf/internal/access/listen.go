@@ -37,7 +37,7 @@ func listenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"now on. Any address but loopback has TLS, and every address needs a token or a link.\n" +
 			"An environment has this in its file, which push applies: manager.listen, manager.url,\n" +
 			"manager.tls.certificate, manager.tls.key and manager.historical.",
-		Example: "  roboconf manage listen 0.0.0.0:8181\n  roboconf manage listen --at staging --format pem > manager.pem",
+		Example: "  roboconf manage listen 0.0.0.0:8181\n  roboconf manage listen -e staging --format pem > manager.pem",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			l, err := getOrSetListening(cmd, s, h, q, args)

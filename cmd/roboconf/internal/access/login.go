@@ -23,13 +23,13 @@ import (
 func LoginCommand(s cli.Streams) *cobra.Command {
 	var l client.Login
 	cmd := &cobra.Command{
-		Use:   "login ADDRESS --at ENVIRONMENT",
-		Short: "Use the manager of an environment by its address and a token",
+		Use:   "login ADDRESS -e ENVIRONMENT",
+		Short: "Log in to an environment with a token",
 		Long: "Asks for a token, or reads it from the standard input, tries it, and stores it encrypted for your user.\n" +
 			"From then on, commands and the workbench reach the environment of this folder there, without SSH.\n" +
 			"Outside of the folder of an application, the login is for commands that name applications by name.\n" +
 			"A CI job can set ROBOCONF_MANAGER, ROBOCONF_TOKEN and ROBOCONF_FINGERPRINT instead.",
-		Example: "  roboconf login https://ops.example.org:8443 --at staging",
+		Example: "  roboconf login https://ops.example.org:8443 -e staging",
 		Args:    cli.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			n, err := loginTargetFromFlags(cmd)
@@ -95,10 +95,10 @@ func logIn(cmd *cobra.Command, s cli.Streams, n remote.Named, l client.Login) er
 // LogoutCommand returns roboconf logout.
 func LogoutCommand(s cli.Streams) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:     "logout --at ENVIRONMENT",
+		Use:     "logout -e ENVIRONMENT",
 		Short:   "Delete the token that roboconf login has stored",
 		Long:    "Deletes the login from this host. The token stays valid until it expires or is removed.",
-		Example: "  roboconf logout --at staging",
+		Example: "  roboconf logout -e staging",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			n, err := loginTargetFromFlags(cmd)
@@ -125,7 +125,7 @@ func loginTargetFromFlags(cmd *cobra.Command) (remote.Named, error) {
 	n := reach.NamedBy(cmp.Or(reach.SiteFlag(cmd).Value.String(), appdir.Current()))
 	n.Environment = cmd.Flags().Lookup("at").Value.String()
 	if n.Environment == "" {
-		return n, i18n.Errorf("name the environment with --at")
+		return n, i18n.Errorf("name the environment with -e")
 	} else if n.Name != "" {
 		return n, i18n.Errorf("%s is not the folder of an application", n.Name)
 	}

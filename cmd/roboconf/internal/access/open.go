@@ -19,6 +19,7 @@ import (
 type openOptions struct {
 	site, role, view  string
 	printOnly, direct bool
+	app, console      bool
 }
 
 // OpenCommand returns roboconf open.
@@ -26,11 +27,15 @@ func OpenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var o openOptions
 	cmd := &cobra.Command{
 		Use:   "open [DIR|NAME] [PATH]",
-		Short: "Show a deployment in the browser",
-		Long: "Opens the console of the manager, at the instance with PATH if one is given. The link logs one browser in\n" +
-			"for 12 hours. It works once, within 10 minutes. A reader's link only shows this application.\n" +
-			"A manager on another host is reached through a tunnel until Ctrl-C, and opens no port for that.",
-		Example: "  roboconf open\n  roboconf open /back/mysql --view logs --at staging\n" +
+		Short: "Open the application or its web console in the browser",
+		Long: "In a terminal, opens your application in the browser. If the application has no web address, it " +
+			"opens the web console instead.\n\n" +
+			"--console opens the web console, which shows services, logs and releases. PATH, --view, --role, " +
+			"--direct and --print also select the console, and so does output to a pipe; add --app to get the " +
+			"address of the application there.\n\n" +
+			"A link to the console works once, within 10 minutes, and logs one browser in for 12 hours. The " +
+			"console of a server is reached through a tunnel until you press Ctrl-C.",
+		Example: "  roboconf open\n  roboconf open --console\n  roboconf open /back/mysql --view logs -e staging\n" +
 			"  roboconf open --role reader --print",
 		Args: cli.MaximumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -48,9 +53,15 @@ func OpenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	views := toStrings(api.ConsoleViews())
 	cmd.Flags().StringVar(&o.view, "view", "", "begin with this view: "+strings.Join(views, ", "))
 	cli.CompleteWords(cmd, "view", views...)
+	cmd.Flags().BoolVar(&o.app, "app", false, "open the application, even in a script or with --print")
+	cmd.Flags().BoolVar(&o.console, "console", false, "open the web console instead of the application")
 	cmd.Flags().BoolVar(&o.printOnly, "print", false, "only print the link")
 	cmd.Flags().BoolVar(&o.direct, "direct", false,
 		"use the port of manager.listen instead of SSH, for a link to pass on")
+
+	for _, ofConsole := range []string{"console", "view", "role", "direct"} {
+		cmd.MarkFlagsMutuallyExclusive("app", ofConsole)
+	}
 
 	return cmd
 }
@@ -62,8 +73,14 @@ func toStrings[T ~string](values []T) (words []string) {
 	return words
 }
 
-// run prints a link to the console, and opens it in the browser. If the link needs a tunnel, run keeps it open until
-// Ctrl-C.
+// wantsApplication reports whether the command opens the application rather than the console. Every command line that a
+// script may use to get a link to the console keeps that meaning.
+func (o openOptions) wantsApplication(path string, toTerminal bool) bool {
+	forConsole := o.console || o.printOnly || o.direct || o.view != "" || o.role != "" || path != ""
+	return o.app || (toTerminal && !forConsole)
+}
+
+// run opens the application or the console.
 func (o openOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path string) error {
 	if views := toStrings(api.ConsoleViews()); o.view != "" && !slices.Contains(views, o.view) {
 		return i18n.Errorf("unknown view %q: use one of %s", o.view, strings.Join(views, ", "))
@@ -78,6 +95,41 @@ func (o openOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 		return err
 	}
 
+	if !o.wantsApplication(path, cli.TerminalOf(s.Out) != nil) {
+		return o.openConsole(ctx, s, d, path)
+	}
+
+	st, err := d.Status(ctx)
+	if err != nil {
+		return err
+	}
+
+	switch {
+	case strings.HasPrefix(st.Endpoint, "http://") || strings.HasPrefix(st.Endpoint, "https://"):
+		return o.openApplication(s, st.Endpoint)
+	case o.app:
+		return i18n.Errorf("%s has no web address; roboconf port lists its published ports", st.Name)
+	}
+
+	s.Notify("%s has no web address, so this opens its console.", st.Name)
+	return o.openConsole(ctx, s, d, path)
+}
+
+func (o openOptions) openApplication(s cli.Streams, url string) error {
+	if _, err := fmt.Fprintln(s.Cleaned().Out, url); err != nil {
+		return err
+	}
+
+	if !o.printOnly && cli.Browse(url) != nil {
+		s.Notify("No browser could be started. Open the address yourself.")
+	}
+
+	return nil
+}
+
+// openConsole prints a link to the console, and opens it in the browser. If the link needs a tunnel, it keeps that open
+// until Ctrl-C.
+func (o openOptions) openConsole(ctx context.Context, s cli.Streams, d reach.Deployed, path string) error {
 	link, tunnel, err := o.createLink(ctx, d)
 	if err != nil {
 		return err

@@ -2,7 +2,6 @@ package access
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -11,7 +10,9 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/shellword"
 )
 
 // secretOptions select the secrets on which a command acts.
@@ -20,6 +21,7 @@ type secretOptions struct {
 	host        *reach.Host
 	site, at    string
 	lab, shared bool
+	json        bool
 }
 
 // SecretCommand returns roboconf secret.
@@ -27,11 +29,13 @@ func SecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "secret",
 		Short: "Store passwords and keys outside of your files",
-		Long: "Stores secrets, encrypted. With --at or --lab, a secret belongs to one application in that environment.\n" +
-			"Without them it is shared: the fallback for all your applications on this host. A changed secret\n" +
-			"outdates the instances that get it, and the next up or push restarts them.\n\n" +
-			"Use ${secret:NAME} in the values of variables, in the properties of targets, in the data of instances\n" +
-			"that are machines, and in ROBOCONF_BROKER_PASSWORD. Except in variables, you can also use ${env:NAME},\n" +
+		Long: "Stores encrypted secrets that your files refer to as ${secret:NAME}. To give a secret to your " +
+			"program as an environment variable, use roboconf config set --secret NAME instead.\n\n" +
+			"With -e, a secret belongs to one application in that environment; -e local is this computer. " +
+			"Without -e, it is shared by all your applications on this computer that have no secret of that " +
+			"name. The next up or deploy restarts the services whose secret has changed.\n\n" +
+			"You can use ${secret:NAME} in the values of variables, in the properties of targets, in the data of " +
+			"machines and in ROBOCONF_BROKER_PASSWORD. Except in variables, you can also use ${env:NAME}, " +
 			"${file:PATH} and ${exec:COMMAND}.",
 		Args: cobra.NoArgs,
 	}
@@ -41,7 +45,7 @@ func SecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Use:   "set NAME",
 		Short: "Store a secret, typed in or read from the standard input",
 		Args:  cli.ExactArgs(1),
-		Example: "  roboconf secret set api --at prod\n  roboconf secret set api --lab\n" +
+		Example: "  roboconf secret set api -e prod\n  roboconf secret set api -e local\n" +
 			"  pass show aws | roboconf secret set aws",
 		RunE: o.set,
 	}, &cobra.Command{
@@ -58,11 +62,15 @@ func SecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 	for _, sub := range cmd.Commands() {
 		sub.Flags().StringVar(&o.at, "at", "", "use the secrets of the application in this environment")
-		sub.Flags().BoolVar(&o.lab, "lab", false, "use the secrets of the application in its lab")
-		sub.Flags().BoolVar(&o.shared, "shared", false, "with --at, use the shared secrets on the host of its manager")
-		sub.Flags().StringVar(&o.site, "site", "", "with --at or --lab, the application (default: this folder)")
+		sub.Flags().BoolVar(&o.lab, "lab", false, "use the secrets of the application on this computer, like -e "+
+			"local")
+		sub.Flags().BoolVar(&o.shared, "shared", false, "with -e, use the shared secrets on the host of its manager")
+		sub.Flags().StringVar(&o.site, "site", "", "with -e, the folder of the application (default: this folder)")
 		appdir.CompleteEnvironments(sub, "at")
 	}
+
+	list, _, _ := cmd.Find([]string{"list"}) // it was just added
+	cli.JSONFlag(list, &o.json)
 
 	cmd.AddCommand(showSecretCommand(s, h))
 	return cmd
@@ -77,9 +85,9 @@ func (o *secretOptions) dir() string { return cmp.Or(o.site, appdir.Current()) }
 func (o *secretOptions) openSecrets(cmd *cobra.Command) (x reach.Secrets, err error) {
 	switch {
 	case cmd.Flags().Changed("at") && strings.TrimSpace(o.at) == "":
-		err = i18n.Errorf("--at is empty: name an environment, or leave the flag out for this host")
+		err = i18n.Errorf("-e is empty: name an environment, or leave the flag out")
 	case o.lab && (o.at != "" || o.shared):
-		err = i18n.Errorf("--lab goes with neither --at nor --shared; leave one out")
+		err = i18n.Errorf("--lab cannot be combined with -e or --shared")
 	case o.lab || o.at != "":
 		x, err = o.host.SecretsOf(cmd, o.streams, o.dir(), o.at)
 	default:
@@ -94,18 +102,37 @@ func (o *secretOptions) openSecrets(cmd *cobra.Command) (x reach.Secrets, err er
 }
 
 func (o *secretOptions) set(cmd *cobra.Command, args []string) error {
+	name, _, hasValue := strings.Cut(args[0], "=")
+	selector := appdir.SelectorOf(o.dir(), o.at)
+	setVariable := selector.CommandWith("config set", shellword.Join("--secret", name))
+
+	if hasValue {
+		return i18n.Errorf("the value is asked for, so that it stays out of your shell history; "+
+			"to give it to your program as a variable, run: %s", setVariable)
+	}
+
 	x, err := o.openSecrets(cmd)
-	if err == nil {
-		err = x.Ask(cmd.Context(), o.streams, args[0])
+	if err != nil {
+		return err
 	}
 
-	if err == nil && o.isForOwnSecrets() {
-		o.streams.Notify("stored %s; to roll it out, run %s", args[0], appdir.SelectorOf(o.dir(), o.at).Apply())
-	} else if err == nil {
-		o.warnIfHidden(cmd, x, args[0])
+	if err := x.Ask(cmd.Context(), o.streams, name); err != nil {
+		return err
 	}
 
-	return err
+	if o.isForOwnSecrets() {
+		o.streams.Notify("Stored the secret %s. To apply it, run: %s", name, selector.Apply())
+	} else {
+		o.streams.Notify("Stored the shared secret %s.", name)
+		o.warnIfHidden(cmd, x, name)
+	}
+
+	if config.IsVariableName(name) && name == strings.ToUpper(name) {
+		o.streams.Notify("This sets no variable: only files that refer to ${secret:%s} get the value. "+
+			"To give it to your program, run: %s", name, setVariable)
+	}
+
+	return nil
 }
 
 // warnIfHidden prints a warning for each environment in which the application's own secret hides the shared secret with
@@ -128,6 +155,12 @@ func (o *secretOptions) warnIfHidden(cmd *cobra.Command, shared reach.Secrets, n
 	}
 }
 
+// listedSecret is an element of the JSON of "secret list".
+type listedSecret struct {
+	Name   string `json:"name"`
+	Shared bool   `json:"shared"`
+}
+
 // list prints the names of the secrets that an application can refer to, and says which of them are only shared
 // fallbacks.
 func (o *secretOptions) list(cmd *cobra.Command, _ []string) error {
@@ -137,9 +170,22 @@ func (o *secretOptions) list(cmd *cobra.Command, _ []string) error {
 	}
 
 	names, fallbacks, err := o.listNames(cmd, x)
-	for _, name := range slices.Sorted(slices.Values(slices.Concat(names, fallbacks))) {
-		fmt.Fprintln(o.streams.Out, name)
+	if err != nil {
+		return err
 	}
+
+	list := []listedSecret{}
+	var rows [][]string
+	for _, name := range slices.Sorted(slices.Values(slices.Concat(names, fallbacks))) {
+		list = append(list, listedSecret{name, !o.isForOwnSecrets() || slices.Contains(fallbacks, name)})
+		rows = append(rows, []string{name})
+	}
+
+	if o.json {
+		return cli.WriteJSON(o.streams.Out, list, "")
+	}
+
+	err = o.streams.List(rows, "NAME")
 
 	if len(fallbacks) > 0 {
 		o.streams.Notify("shared with other applications and environments: %s", strings.Join(fallbacks, ", "))

@@ -27,7 +27,7 @@ func showSecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Short: "Print a password that was generated for an instance",
 		Long: "Prints the value of a variable that is declared with random[secret]. Without arguments, lists the instances and\n" +
 			"variables that have one, without the values. It also works after down, as long as the data are kept.",
-		Example: "  roboconf secret show\n  roboconf secret show /postgresql/server/shop --at staging",
+		Example: "  roboconf secret show\n  roboconf secret show /postgresql/server/shop -e staging",
 		Args:    cli.MaximumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			named := site
@@ -55,7 +55,7 @@ func showSecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 
 	cmd.Flags().StringVar(&site, "site", "", appdir.SiteUsage)
-	cmd.Flags().StringVar(&at, "at", "", "the environment of the application, see roboconf push")
+	cmd.Flags().StringVar(&at, "at", "", "environment to use (default: $ROBOCONF_ENV)")
 	appdir.CompleteEnvironments(cmd, "at")
 
 	return cmd

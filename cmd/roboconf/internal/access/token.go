@@ -16,8 +16,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 )
 
-const rolesHelp = "A reader looks. An operator also starts, stops and promotes. An author also applies files. An admin\n" +
-	"also destroys, opens shells and makes tokens."
+const rolesHelp = "A reader can view everything. An operator can also start, stop and promote. An author can " +
+	"also deploy. An admin can also destroy, open shells and create tokens."
 
 // TokenCommand returns roboconf token.
 func TokenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
@@ -52,10 +52,10 @@ func tokenAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var role, format string
 	cmd := &cobra.Command{
 		Use:   "add NAME",
-		Short: "Make a token, and print it once",
-		Long: "Prints a new token. The manager only keeps its hash. Without manager.listen, it begins to listen on\n" +
-			"loopback.\n" + rolesHelp,
-		Example: "  roboconf token add ci --role author --expires 90d --at staging",
+		Short: "Create a token and print it once",
+		Long: "Creates a token and prints it. Only its hash is stored. Unless manager.listen is set, the manager " +
+			"starts to listen on the loopback interface.\n" + rolesHelp,
+		Example: "  roboconf token add ci --role author --expires 90d -e staging",
 		Args:    cli.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			d, err := h.ChooseToChange(cmd, s)

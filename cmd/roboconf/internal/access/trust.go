@@ -2,7 +2,6 @@ package access
 
 import (
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -24,15 +23,25 @@ func TrustCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "trust",
 		Short: "Manage which applications may use this host",
-		Long: "The targets of an application can use commands, files, variables and secrets of this host, " +
-			"or give a machine access to it with a mounted\n" +
-			"folder or a privileged container. roboconf up and the workbench list each such use in their plan and " +
-			"ask you once per folder. They ask\n" +
-			"again when one of these uses changes.",
+		Long: "An application can ask for access to this computer: to run commands, to read files, variables or " +
+			"secrets, to mount a folder or to run a privileged container. roboconf up lists these requests and " +
+			"asks you once for each project. It asks again when they change.",
 		Args: cobra.NoArgs,
 	}
 
-	cmd.AddCommand(trustAddCommand(s, h), &cobra.Command{
+	cmd.AddCommand(trustAddCommand(s, h), trustListCommand(s), trustRemoveCommand(s, h))
+	return cmd
+}
+
+// trustedFolder is an element of the JSON of "trust list".
+type trustedFolder struct {
+	Folder string    `json:"folder"`
+	Time   time.Time `json:"time"`
+}
+
+func trustListCommand(s cli.Streams) *cobra.Command {
+	asJSON := false
+	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "List trusted folders",
 		Args:  cobra.NoArgs,
@@ -42,15 +51,24 @@ func TrustCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 
-			list, err := store.List()
-			for _, r := range list {
-				fmt.Fprintf(s.Out, "%s  %s\n", r.Time.Local().Format(time.DateOnly), r.Folder)
+			records, unreadable := store.List()
+
+			list := []trustedFolder{}
+			var rows [][]string
+			for _, r := range records {
+				list = append(list, trustedFolder{r.Folder, r.Time})
+				rows = append(rows, []string{r.Time.Local().Format(time.DateOnly), r.Folder})
 			}
 
-			return err
-		},
-	}, trustRemoveCommand(s, h))
+			if asJSON {
+				return errors.Join(cli.WriteJSON(s.Out, list, ""), unreadable)
+			}
 
+			return errors.Join(s.List(rows, "SINCE", "FOLDER"), unreadable)
+		},
+	}
+
+	cli.JSONFlag(cmd, &asJSON)
 	return cmd
 }
 
@@ -62,7 +80,7 @@ func trustRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Use:     "remove [DIR...]",
 		Short:   "Stop trusting folders",
 		Args:    cobra.ArbitraryArgs,
-		Example: "  roboconf trust remove shop\n  roboconf trust remove shop --at staging",
+		Example: "  roboconf trust remove shop\n  roboconf trust remove shop -e staging",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			store, err := reach.TrustStore()
 			for _, dir := range appdir.OrCurrent(args) {
@@ -80,7 +98,7 @@ func trustRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 
 	cmd.Flags().StringVar(&at, "at", "",
-		"take back what trust add --at allowed on the host of the manager of this environment")
+		"revoke the permissions on the host that manages this environment")
 	appdir.CompleteEnvironments(cmd, "at")
 	h.AcceptSite(cmd)
 
@@ -95,7 +113,7 @@ func trustAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Use:     "add [DIR]",
 		Short:   "Trust a folder: show how its application uses this host, and allow it",
 		Args:    cli.MaximumNArgs(1),
-		Example: "  roboconf trust add shop\n  roboconf trust add shop --at staging",
+		Example: "  roboconf trust add shop\n  roboconf trust add shop -e staging",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir := workspace.ProjectOf(appdir.Of(args))
 
@@ -120,7 +138,7 @@ func trustAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		},
 	}
 
-	cmd.Flags().StringVar(&at, "at", "", "allow it, and the targets of this environment, on the host of its manager")
+	cmd.Flags().StringVar(&at, "at", "", "grant the permissions on the host that manages this environment")
 	appdir.CompleteEnvironments(cmd, "at")
 	h.AcceptSite(cmd)
 

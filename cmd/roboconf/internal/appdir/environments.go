@@ -33,7 +33,7 @@ func KindNames(separator string) string {
 // one.
 func EnvironmentsOf(dir string) i18n.Text {
 	if list := environment.List(dir); list != nil {
-		return i18n.Textf("there are %s", strings.Join(list, ", "))
+		return i18n.Textf("its environments are: %s", strings.Join(list, ", "))
 	}
-	return i18n.Textf("its folder has none; to add one: %s", AddCommand(dir, "NAME"))
+	return i18n.Textf("it has no environment yet; to add one, run: %s", AddCommand(dir, "NAME"))
 }

@@ -18,7 +18,7 @@ func CompleteEnvironmentName(_ *cobra.Command, args []string, _ string) ([]strin
 }
 
 // SiteUsage describes the flag --site of a command that acts on a deployment.
-const SiteUsage = "folder or name of the application (default: this project; outside of projects, the only deployment)"
+const SiteUsage = "folder or name of the application (default: this project)"
 
 // FolderUsage describes the flag -C of a command that acts on files.
 const FolderUsage = "folder of the application (default: this folder)"

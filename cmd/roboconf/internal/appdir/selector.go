@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/workspace"
@@ -47,7 +48,7 @@ func relativeToCurrent(dir string) string {
 // Command returns the command line for a command that takes the application as its argument. words must already be
 // quoted for the shell.
 func (c Selector) Command(words string) string {
-	return strings.TrimSpace("roboconf "+words+" "+c.Application) + c.atFlag()
+	return strings.TrimSpace("roboconf "+words+" "+c.Application) + c.environmentFlag(words)
 }
 
 // Removal returns the command that removes the deployment.
@@ -59,18 +60,18 @@ func (c Selector) Removal() string {
 }
 
 // CommandWith returns the command line for a command that has arguments of its own, and so takes the application with
-// --site. arguments must already be quoted for the shell.
+// -C. arguments must already be quoted for the shell.
 func (c Selector) CommandWith(verb, arguments string) string {
 	if c.Application != "" {
-		verb += " --site " + c.Application
+		verb += " -C " + c.Application
 	}
-	return "roboconf " + verb + c.atFlag() + " " + arguments
+	return "roboconf " + verb + c.environmentFlag(verb) + " " + arguments
 }
 
 // Apply returns the command line that applies the files: roboconf up for a lab, and roboconf push for an environment.
 // flags are appended to it.
 func (c Selector) Apply(flags ...string) string {
-	words := []string{"push", "--to", c.Environment}
+	words := []string{"push", "-e", c.Environment}
 	if c.Environment == "" {
 		words = []string{"up"}
 	}
@@ -83,10 +84,23 @@ func (c Selector) Complete(text string) string {
 	return strings.ReplaceAll(text, "roboconf do ", c.CommandWith("do", ""))
 }
 
-// atFlag returns " --at ENVIRONMENT", or "" for a lab.
-func (c Selector) atFlag() string {
-	if c.Environment == "" {
-		return ""
+// commandsForServices are the suggested commands that ROBOCONF_ENV would turn from the lab to an environment.
+var commandsForServices = []string{
+	"status", "logs", "why", "exec", "run", "do", "restart", "stop", "start", "scale", "rollback", "releases", "open",
+	"config", "volume",
+}
+
+// environmentFlag returns " -e ENVIRONMENT" for the command with which words begins. For a lab it returns "", unless
+// the flag has to override ROBOCONF_ENV.
+func (c Selector) environmentFlag(words string) string {
+	verb, _, _ := strings.Cut(words, " ")
+
+	switch {
+	case c.Environment != "":
+		return " -e " + shellword.Join(c.Environment)
+	case os.Getenv(EnvironmentVariable) != "" && slices.Contains(commandsForServices, verb):
+		return " -e " + Local
 	}
-	return " --at " + shellword.Join(c.Environment)
+
+	return ""
 }

@@ -12,10 +12,25 @@ func TestAdvisedCommands(t *testing.T) {
 	for got, want := range map[string]string{
 		here.Apply():                      "roboconf up",
 		here.CommandWith("logs", "/db"):   "roboconf logs /db",
-		there.Apply("--apply", "12"):      "roboconf push --to prod --apply 12 'my $(shop)'",
-		there.Command("down"):             "roboconf down 'my $(shop)' --at prod",
-		there.Complete("roboconf do x"):   "roboconf do --site 'my $(shop)' --at prod x",
+		there.Apply("--apply", "12"):      "roboconf push -e prod --apply 12 'my $(shop)'",
+		there.Command("down"):             "roboconf down 'my $(shop)' -e prod",
+		there.Complete("roboconf do x"):   "roboconf do -C 'my $(shop)' -e prod x",
 		SelectorOf("-x", "").Command("a"): "roboconf a ./-x",
+	} {
+		if got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestAdviceForTheLabOverridesTheDefaultEnvironment(t *testing.T) {
+	t.Setenv(EnvironmentVariable, "prod")
+
+	for got, want := range map[string]string{
+		Selector{}.CommandWith("restart", "web"):        "roboconf restart -e local web",
+		Selector{}.Apply():                              "roboconf up",
+		Selector{}.Removal():                            "roboconf down",
+		Selector{Environment: "test"}.Command("status"): "roboconf status -e test",
 	} {
 		if got != want {
 			t.Errorf("got %s, want %s", got, want)

@@ -32,7 +32,7 @@ func InspectCommand(s cli.Streams) *cobra.Command {
 		Short: "Show the resolved model, including everything inherited",
 		Long: "Shows each component with its effective installer, exports, imports, possible children and facets,\n" +
 			"then each instance with the values that it would export. FILE is a Compose file (- for the standard input).",
-		Example: "  roboconf inspect\n  roboconf inspect --format json",
+		Example: "  roboconf inspect\n  roboconf inspect --json",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return o.run(cmd.Context(), s, appdir.Of(args))

@@ -43,7 +43,7 @@ func Command(s cli.Streams, h *reach.Host, restore *cobra.Command) *cobra.Comman
 		Long: "An environment with one-server = true and a line backup = sftp://USER@HOST/FOLDER is backed up\n" +
 			"each night: its volumes, the dumps of its databases, its secrets and its manager. " +
 			"See docs/guides/backups.md.",
-		Example: "  roboconf backup now --at prod\n  roboconf backup restore --at prod",
+		Example: "  roboconf backup now -e prod\n  roboconf backup restore -e prod",
 	}
 
 	cmd.AddCommand(nowCommand(s, h), listCommand(s, h), restore, fetchCommand(s, h), keyCommand(s, h))
@@ -63,7 +63,7 @@ func Command(s cli.Streams, h *reach.Host, restore *cobra.Command) *cobra.Comman
 func Named(cmd *cobra.Command) (dir, environment string, err error) {
 	dir, environment = deployment.SplitReference(cmp.Or(reach.SiteFlag(cmd).Value.String(), appdir.Current()))
 	if environment == "" {
-		err = i18n.Errorf("name an environment with --at; %s", appdir.EnvironmentsOf(dir))
+		err = i18n.Errorf("name an environment with -e; %s", appdir.EnvironmentsOf(dir))
 	}
 	return dir, environment, err
 }
@@ -103,7 +103,7 @@ func nowCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Use:     "now",
 		Short:   "Make a backup at once",
 		Long:    "Makes a backup as the schedule does. Machines with data are paused for a moment; requests wait.",
-		Example: "  roboconf backup now --at prod",
+		Example: "  roboconf backup now -e prod",
 		Args:    cli.ExactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx := cmd.Context()
@@ -139,7 +139,7 @@ func listCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Use:     "list",
 		Short:   "List the backups",
 		Long:    "Lists the backups of an environment, the oldest first.",
-		Example: "  roboconf backup list --at prod",
+		Example: "  roboconf backup list -e prod",
 		Args:    cli.ExactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			x, err := Connect(cmd, s, h)
@@ -202,7 +202,7 @@ func fetchCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Short: "Copy a backup to a file of this host",
 		Long: "Writes a backup, by default the latest, to a new file: a tar archive with gzip. It has all data and\n" +
 			"secrets, and is not encrypted. roboconf backup restore --file reads it.",
-		Example: "  roboconf backup fetch ~/shop.tar.gz --at prod",
+		Example: "  roboconf backup fetch ~/shop.tar.gz -e prod",
 		Args:    cli.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if _, err := os.Lstat(args[0]); err == nil {

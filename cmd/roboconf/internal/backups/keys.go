@@ -28,7 +28,7 @@ func keyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Use:     "key",
 		Short:   "Print the key of the backups",
 		Long:    "Prints the key that encrypts the backups. A new server needs it for a restore, so keep it elsewhere.",
-		Example: "  roboconf backup key --at prod",
+		Example: "  roboconf backup key -e prod",
 		Args:    cli.ExactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if key := strings.TrimSpace(os.Getenv(KeyVariable)); forSSH && key != "" {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"math"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,33 +13,25 @@ import (
 // This file converts the errors of cobra and pflag into texts that can be translated.
 
 // ExactArgs is like cobra.ExactArgs, with an error that can be translated.
-func ExactArgs(n int) cobra.PositionalArgs {
-	return withCountError(cobra.ExactArgs(n), i18n.Textf("accepts %d arg(s), received", n))
-}
+func ExactArgs(n int) cobra.PositionalArgs { return RangeArgs(n, n) }
 
 // MinimumNArgs is like cobra.MinimumNArgs, with an error that can be translated.
-func MinimumNArgs(n int) cobra.PositionalArgs {
-	return withCountError(cobra.MinimumNArgs(n), i18n.Textf("requires at least %d arg(s), only received", n))
-}
+func MinimumNArgs(n int) cobra.PositionalArgs { return RangeArgs(n, math.MaxInt) }
 
 // MaximumNArgs is like cobra.MaximumNArgs, with an error that can be translated.
-func MaximumNArgs(n int) cobra.PositionalArgs {
-	return withCountError(cobra.MaximumNArgs(n), i18n.Textf("accepts at most %d arg(s), received", n))
-}
+func MaximumNArgs(n int) cobra.PositionalArgs { return RangeArgs(0, n) }
 
-// RangeArgs is like cobra.RangeArgs, with an error that can be translated. Both bounds are inclusive.
+// RangeArgs is like cobra.RangeArgs, with an error that can be translated. Both bounds are inclusive. The error does
+// not quote an argument, because it may be a secret.
 func RangeArgs(minimum, maximum int) cobra.PositionalArgs {
-	return withCountError(cobra.RangeArgs(minimum, maximum),
-		i18n.Textf("accepts between %d and %d arg(s), received", minimum, maximum))
-}
-
-// withCountError returns a validator that replaces the error of validate by prefix, followed by the number of
-// arguments.
-func withCountError(validate cobra.PositionalArgs, prefix i18n.Text) cobra.PositionalArgs {
-	return func(cmd *cobra.Command, args []string) error {
-		if validate(cmd, args) != nil {
-			return i18n.Errorf("%s %d", prefix, len(args))
+	return func(_ *cobra.Command, args []string) error {
+		switch {
+		case len(args) < minimum:
+			return i18n.Errorf("an argument is missing")
+		case len(args) > maximum:
+			return i18n.Errorf("too many arguments")
 		}
+
 		return nil
 	}
 }

@@ -24,7 +24,7 @@ func CanAsk(s Streams) bool {
 func Confirm(ctx context.Context, s Streams, question i18n.Text) error {
 	f := TerminalOf(s.In)
 	if f == nil {
-		return i18n.Errorf("this is no terminal; add --yes")
+		return i18n.Errorf("there is no terminal to ask for confirmation; add --yes")
 	}
 
 	fmt.Fprint(s.Err, s.Text("%s [y/N] ", question))

@@ -9,6 +9,7 @@ import (
 type Spelling struct {
 	Name, Shorthand string
 	Usage           string
+	Hidden          bool // the help does not show it
 }
 
 // AddSpelling adds a flag that sets the declared flag. The command still reads its own flag, and sees it as changed.
@@ -30,6 +31,7 @@ func AddFlagFunc(cmd *cobra.Command, spelling Spelling, kind string, set func(va
 	}
 
 	added := cmd.Flags().VarPF(funcValue{kind, set}, spelling.Name, spelling.Shorthand, spelling.Usage)
+	added.Hidden = spelling.Hidden
 	if kind == "bool" {
 		added.NoOptDefVal = "true"
 	}

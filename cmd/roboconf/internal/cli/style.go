@@ -13,6 +13,7 @@ import (
 	uv "github.com/charmbracelet/ultraviolet"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/excerpt"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -101,6 +102,17 @@ func (s Styles) Table(w io.Writer, head []string, rows [][]string, role func(row
 	}
 
 	return nil
+}
+
+// List prints rows in aligned columns to Out. The header is only printed in a terminal, so that every line that a
+// script reads is a row.
+func (s Streams) List(rows [][]string, header ...i18n.Text) error {
+	var head []string
+	if TerminalOf(s.Out) != nil && len(rows) > 0 {
+		head = s.Texts(header...)
+	}
+
+	return s.Styles().Table(s.Cleaned().Out, head, rows, nil)
 }
 
 // Tree formats a heading with its parts below it. The parts are connected by lines if colours are enabled, and indented

@@ -70,7 +70,7 @@ func TestStatusOfHeldRules(t *testing.T) {
 	want := "\nalarm: nothing is repaired\nrule grow: next action possible at " +
 		formatTimeOfDay(soon) + ", because its sleep period is 2h0m0s\n" +
 		"rule heal: no action possible now, because all rules are frozen\n" +
-		"rule web only observes (roboconf do --site '' accept rules web)\n"
+		"rule web only observes (roboconf do -C '' accept rules web)\n"
 
 	if !strings.HasSuffix(out.String(), want) {
 		t.Errorf("got\n%s\nwant%s", out.String(), want)

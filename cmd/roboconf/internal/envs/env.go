@@ -30,16 +30,18 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "env",
 		Short: "Add, list and remove environments",
-		Long: "An environment is a place where an application runs besides this host: a cloud, hosts with SSH or a\n" +
-			"container engine. It is two ordinary files in the folder .roboconf of the application.",
-		Example: "  roboconf env add staging --on ec2\n  roboconf push --to staging",
+		Long: "An environment, such as staging or prod, is a place to deploy your application: a server with " +
+			"SSH, a cloud, a cluster or a container engine. Its settings are two plain files in the .roboconf " +
+			"folder, which you can commit.\n" +
+			"For environment variables, see roboconf config.",
+		Example: "  roboconf env add staging --on ec2\n  roboconf push -e staging",
 	}
 
 	cmd.AddCommand(envAddCommand(s, h), envListCommand(s, h), envPricesCommand(s, h), envRoleCommand(s, h),
 		envRemoveCommand(s, h))
 
 	for _, sub := range cmd.Commands() {
-		sub.Flags().String("site", "", "the application, in place of DIR")
+		sub.Flags().String("site", "", appdir.FolderUsage)
 	}
 
 	return cmd
@@ -87,7 +89,7 @@ func envListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Use:     "list [DIR]",
 		Short:   "List the environments of an application",
 		Args:    cli.MaximumNArgs(1),
-		Example: "  roboconf env list --format json",
+		Example: "  roboconf env list --json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a, err := envApplication(cmd, s, h, args)
 			if err != nil {
@@ -171,7 +173,7 @@ func writeEnvironments(s cli.Streams, dir string, list []listedEnvironment) erro
 		rows = append(rows, []string{l.Name, l.On, locale.In(lang, state), end, locale.In(lang, where)})
 	}
 
-	err := s.Styles().Table(s.Cleaned().Out, nil, rows, nil)
+	err := s.List(rows, "NAME", "PROVIDER", "STATE", "EXPIRY", "HOST")
 
 	for _, l := range list {
 		if l.Problem != "" {
@@ -257,7 +259,7 @@ func printChanges(s cli.Streams, format i18n.Text, c setup.Changes) {
 func envRoleCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
 		Use:   "role NAME [DIR]",
-		Short: "Print the rights that an environment needs in Kubernetes",
+		Short: "Print the permissions that an environment needs in Kubernetes",
 		Long: "Prints the account of the manager, its Role and their binding as YAML, for an administrator of the cluster.\n" +
 			"A user who may create Roles in the namespace does not need this: push creates them, and destroy removes them.",
 		Example:           "  roboconf env role prod | kubectl apply -f -",

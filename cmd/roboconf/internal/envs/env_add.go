@@ -32,16 +32,18 @@ func envAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	password := false
 	cmd := &cobra.Command{
 		Use:   "add NAME [DIR] --on " + appdir.KindNames("|"),
-		Short: "Add an environment, with the defaults of your account",
-		Long: "Proposes region, size and image from the login of the provider's own tools, and shows what the\n" +
-			"application costs there, when it ends and who may reach it. It creates nothing at the provider.\n" +
-			"In a terminal it asks for what has no default, and lets you accept or change the rest. Without one it\n" +
-			"takes the flags and the defaults.\n" +
-			"It writes .roboconf/environments/NAME.properties and its target, and adds today's prices of Amazon or\n" +
-			"Azure to .roboconf/prices. It replaces no file. A password is stored as a secret.\n" +
-			"One server runs all machines as containers. It is proposed for a model with images, for one host with\n" +
-			"several machines, and with --domain or --backup. Otherwise each machine gets a server of its own.\n" +
-			"An environment in a cloud ends 8 hours after its first push, unless it has --domain, --backup or --expires.",
+		Short: "Add an environment to deploy to",
+		Long: "Creates the files of a new environment. It proposes a region, a size and an image from the " +
+			"provider's own login, and shows what the application will cost, when it expires and who can reach " +
+			"it. Nothing is created at the provider until you deploy.\n\n" +
+			"In a terminal, it asks for missing values and lets you change the others. In a script, it uses the " +
+			"flags and the defaults.\n\n" +
+			"It writes .roboconf/environments/NAME.properties and a target, and saves current prices of Amazon " +
+			"or Azure in .roboconf/prices. It never overwrites a file. Passwords are stored as secrets.\n\n" +
+			"All services run as containers on one server if the application has images, if there is only one " +
+			"host, or with --domain or --backup. Otherwise each machine of the model gets its own server.\n\n" +
+			"A cloud environment expires 8 hours after its first deployment, unless you use --domain, --backup " +
+			"or --expires.",
 		Example: "  roboconf env add staging --on ec2\n" +
 			"  roboconf env add prod --on ssh --hosts me@host --domain shop.example.org\n" +
 			"  roboconf env add demo --on azure --region westeurope --expires 2d\n" +

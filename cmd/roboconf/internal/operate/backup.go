@@ -74,7 +74,7 @@ func backupCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Short: "Write a backup of a running manager",
 		Long: "Writes the state, history, releases, files, secrets and tokens of a manager to a new file, while it runs.\n" +
 			"The file has credentials, and is only encrypted with --passphrase-file.",
-		Example: "  roboconf manage backup shop.backup --at staging --passphrase-file ~/.phrase",
+		Example: "  roboconf manage backup shop.backup -e staging --passphrase-file ~/.phrase",
 		RunE:    func(cmd *cobra.Command, args []string) error { return o.writeBackup(cmd, s, h, args[0]) },
 	}, s)
 }
@@ -141,10 +141,10 @@ func restoreManagerCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Short: "Start a manager from a backup, which takes over the running agents",
 		Long: "Restores a manager on this host, or on the one that the environment names now. It takes over hosts and machines\n" +
 			"of clouds that it reaches over SSH. No service is restarted, and a former manager ends. No deployment is replaced.\n" +
-			"If the folder of --site does not exist, it gets the files of the application from the backup.\n" +
+			"If the folder of -C does not exist, it gets the files of the application from the backup.\n" +
 			reach.ConfirmHelp +
 			"Exit code: 0 restored, 1 restored but not every agent answers, 2 an error.",
-		Example: "  roboconf manage restore shop.backup --site shop --at staging",
+		Example: "  roboconf manage restore shop.backup -C shop -e staging",
 		RunE:    func(cmd *cobra.Command, args []string) error { return o.restore(cmd, s, h, args[0]) },
 	}
 
@@ -234,9 +234,9 @@ func (o *backupOptions) restore(cmd *cobra.Command, s cli.Streams, h *reach.Host
 // atFlagAdvice returns a text that says which --at the restore of this backup needs.
 func (b backupFile) atFlagAdvice() i18n.Text {
 	if b.Environment == "" {
-		return "without --at"
+		return "without -e"
 	}
-	return i18n.Textf("with --at %s", shellword.Join(b.Environment))
+	return i18n.Textf("with -e %s", shellword.Join(b.Environment))
 }
 
 // writeFiles creates the folder of the application with the files from the backup.

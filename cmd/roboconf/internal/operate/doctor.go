@@ -28,19 +28,19 @@ func DoctorCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Long: "Checks the terminal, the container engine, the broker, the package sources, the disk and the agent.\n" +
 			"For each problem it prints a solution. It tries them in containers, which it removes.\n" +
 			"Simulations need none of this. It also lists what runs without network.\n" +
-			"With --at it checks an environment instead: hosts, accounts, images, sizes, quotas. If its manager is " +
+			"With -e it checks an environment instead: hosts, accounts, images, sizes, quotas. If its manager is " +
 			"on another host, the checks\n" +
 			"run there, with the files and the access to hosts that a push gives it; both are taken back unless the " +
 			"application is deployed.\n" +
 			"Exit code: 0 no problem, 1 problems found.",
-		Example: "  roboconf doctor\n  roboconf doctor --format json\n  roboconf doctor --at staging",
+		Example: "  roboconf doctor\n  roboconf doctor --json\n  roboconf doctor -e staging",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var offline []kits.Readiness
 			var needs []api.Requirement
 
 			if at == "" && len(args) > 0 {
-				return i18n.Errorf("name the environment to check: roboconf doctor %s --at NAME; without a folder, "+
+				return i18n.Errorf("name the environment to check: roboconf doctor %s -e NAME; without a folder, "+
 					"this host is checked", shellword.File(args[0]))
 			}
 

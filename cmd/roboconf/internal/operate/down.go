@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -19,44 +18,67 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/build"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
 )
 
+// downOptions are the flags of down and destroy.
+type downOptions struct {
+	streams               cli.Streams
+	host                  *reach.Host
+	volumes, dryRun, json bool
+}
+
+// removalResult is what down and destroy print as JSON.
+type removalResult struct {
+	api.Removal
+	Removed bool `json:"removed"` // false if nothing was deployed
+}
+
 // DownCommand returns roboconf down.
 func DownCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	var volumes bool
+	o := &downOptions{streams: s, host: h}
 	cmd := &cobra.Command{
 		Use:   "down [DIR|NAME]",
-		Short: "Undeploy an application and remove its machines",
-		Long: "Undeploys the application, then removes its machines, and with the last application of a deployment " +
-			"its broker and its state.\n" +
-			"Without a manager, it starts one for the recipes on hosts and on machines with connect = ssh; other machines are found\n" +
-			"by their labels and ended without recipes. It works from any folder, and you can run it again.\n" +
-			"Without an argument: the lab of this project. Outside of any project, the only deployment of this host,\n" +
-			"which may be in an environment; the command names it first.\n" +
-			reach.ConfirmHelp +
-			"Exit code: 0 everything is removed, 1 another deployment may be meant, or a recipe of an environment failed,\n" +
-			"2 the command failed.",
-		Example: "  roboconf down\n  roboconf down Lamp",
+		Short: "Stop and remove the application",
+		Long: "Stops the application and removes its containers and its release history. Volumes are kept " +
+			"unless you add -v. Images are always kept.\n\n" +
+			"Inside a project, down acts on the application that runs on this computer; use roboconf destroy for " +
+			"an environment. Outside of any project, it acts on the only deployment and names it first. If that " +
+			"is in an environment, a terminal asks for the name of the environment.\n\n" +
+			"Exit code: 0 if everything is removed, 1 if you may have meant another deployment or a cleanup " +
+			"script failed, 2 if the command could not run.",
+		Example: "  roboconf down\n  roboconf down -v --dry-run\n  roboconf down -C ../shop",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return runDown(cmd, s, h, args, volumes)
+			return o.run(cmd, args)
 		},
 	}
 
-	cmd.Flags().BoolVar(&volumes, "volumes", false,
-		"also remove the volumes of its machines (machine.volumes), its generated passwords and its kept ports")
-	reach.AddConfirm(cmd)
-	addLostFlag(cmd)
-
+	o.addFlags(cmd)
 	return cmd
 }
 
-// runDown implements down and destroy. It removes the named or default deployment. If nothing is deployed, it handles
-// the volumes that an earlier deployment has left.
-func runDown(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string, volumes bool) error {
+func (o *downOptions) addFlags(cmd *cobra.Command) {
+	cmd.Flags().BoolVarP(&o.volumes, "volumes", "v", false,
+		"also delete the volumes with their data, the generated passwords and the reserved ports")
+	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "show what would be removed, and change nothing")
+	cli.JSONFlag(cmd, &o.json)
+	reach.AddConfirm(cmd)
+	addLostFlag(cmd)
+}
+
+// run removes the named or default deployment. If nothing is deployed, it handles the volumes that an earlier
+// deployment has left.
+func (o downOptions) run(cmd *cobra.Command, args []string) error {
+	s, h := o.streams, o.host
+	if len(args) > 0 && h.IsService(args[0]) {
+		return i18n.Errorf("%s removes the whole application; to stop one service, run: %s", cmd.CommandPath(),
+			shellword.Join("roboconf", "stop", args[0]))
+	}
+
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return err
@@ -65,7 +87,7 @@ func runDown(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string, vo
 	reference := h.DeployedAs(root, appdir.Of(args))
 	byDefault := len(args) == 0 && !reach.UsesLogin(reference)
 	if byDefault {
-		if reference, err = defaultToRemove(cmd.Context(), s, h, reference, volumes); err != nil {
+		if reference, err = defaultToRemove(cmd.Context(), s, h, reference, o.volumes); err != nil {
 			return err
 		}
 	}
@@ -79,19 +101,31 @@ func runDown(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string, vo
 		h.AnnounceEnvironment(reference, d)
 	}
 
-	if volumes || byDefault {
+	if o.dryRun {
+		return errors.Join(o.preview(cmd, d), disconnect())
+	}
+
+	if o.volumes || byDefault {
 		reach.EnableStrictConfirmation(cmd, s, d.Client)
 	} else {
 		reach.EnableConfirmation(cmd, s, d.Client)
 	}
 
-	err = removeDeployment(cmd.Context(), s, d, api.RemovalRequest{Lost: lostHosts(cmd), Volumes: volumes})
+	err = o.remove(cmd.Context(), d, api.RemovalRequest{Lost: lostHosts(cmd), Volumes: o.volumes})
 	if !errors.Is(err, api.ErrNoDeployment) {
 		return errors.Join(err, disconnect())
 	}
 
-	s.Notify("nothing to undeploy: %s", notDeployedText(d.Selector()))
-	return errors.Join(disconnect(), handleLeftoverVolumes(cmd, s, h, reference, volumes))
+	name := applicationName(d)
+	s.Notify("%s There is nothing to stop.", notDeployedText(name, d.Environment))
+
+	err = errors.Join(disconnect(), handleLeftoverVolumes(cmd, s, h, reference, o.volumes))
+	if err != nil || !o.json {
+		return err
+	}
+
+	nothing := api.Removal{Application: api.Application{Name: name, Source: d.Source}, Environment: d.Environment}
+	return cli.WriteJSON(s.Out, removalResult{Removal: nothing}, "")
 }
 
 // handleLeftoverVolumes lists the volumes that an earlier deployment has kept, or removes them if remove is set.
@@ -152,8 +186,10 @@ func mayHaveVolumes(h *reach.Host, dir, name string, remove bool) bool {
 	return err == nil && (remove || !p.HostsStay) // folders on hosts cost nothing
 }
 
-// removeDeployment removes the application, and prints the result.
-func removeDeployment(ctx context.Context, s cli.Streams, d reach.Deployed, q api.RemovalRequest) error {
+// remove removes the application, and prints the result.
+func (o downOptions) remove(ctx context.Context, d reach.Deployed, q api.RemovalRequest) error {
+	s := o.streams
+
 	removal, err := d.Remove(ctx, q, s.Report)
 	switch {
 	case errors.Is(err, api.ErrMistaken):
@@ -162,7 +198,7 @@ func removeDeployment(ctx context.Context, s cli.Streams, d reach.Deployed, q ap
 	case errors.Is(err, api.ErrNoDeployment):
 		return err
 	case err != nil && ctx.Err() != nil && d.Environment != "":
-		s.Notify("machines may be left, and cost money; to remove them, run %s again", d.Selector().Removal())
+		s.Notify("Some servers may still exist and cost money. To remove them, run `%s` again.", d.Selector().Removal())
 		return err
 	case errors.Is(err, api.ErrHostsAway):
 		flag := shellword.Join("--lost", api.Arg(err, "hosts"))
@@ -171,16 +207,15 @@ func removeDeployment(ctx context.Context, s cli.Streams, d reach.Deployed, q ap
 		return err
 	}
 
-	format := i18n.Text("%s is undeployed and its machines are removed")
-	if removal.Unclean != nil {
-		format = "the machines of %s are removed, but not every recipe succeeded"
-	}
-
-	if _, err := fmt.Fprintln(s.Out, s.Text(format, removal.Name)); err != nil {
+	if err := o.printRemoval(removal); err != nil {
 		return err
 	}
 
 	display.ReportKeptVolumes(s, d.Selector(), removal)
+
+	if err == nil && q.Volumes && removal.Environment == "" && build.MayHaveImages(removal.Source) {
+		s.Notify("Its volumes are deleted. Its images are kept; docker image ls lists them.")
+	}
 
 	if err == nil && removal.Unclean != nil && removal.Environment != "" {
 		return cli.ErrProblems
@@ -189,14 +224,36 @@ func removeDeployment(ctx context.Context, s cli.Streams, d reach.Deployed, q ap
 	return err
 }
 
-// notDeployedText says that an application is not deployed on this host or in an environment. It does not mention other
-// deployments, because the user wants to remove something.
-func notDeployedText(selector appdir.Selector) i18n.Text {
-	what := cmp.Or(i18n.Raw(selector.Application), "this folder")
-	if selector.Environment == "" {
-		return i18n.Textf("%s is not deployed on this host", what)
+func (o downOptions) printRemoval(removal api.Removal) error {
+	s := o.streams
+
+	switch {
+	case o.json:
+		return cli.WriteJSON(s.Out, removalResult{removal, true}, "")
+	case removal.Unclean != nil:
+		s.Print("Removed %s, but some of its cleanup scripts failed.", removal.Name)
+	case removal.Environment != "":
+		s.Print("Stopped and removed %s in %s.", removal.Name, removal.Environment)
+	default:
+		s.Print("Stopped and removed %s.", removal.Name)
 	}
-	return i18n.Textf("%s is not deployed in %s", what, selector.Environment)
+
+	return nil
+}
+
+// applicationName returns the name of the application of a connection, even if it is not deployed.
+func applicationName(d reach.Deployed) string {
+	return cmp.Or(d.Name, deployment.DisplayName(d.Source))
+}
+
+// notDeployedText says that an application does not run on this host or in an environment. It does not mention other
+// deployments, because the user wants to remove something.
+func notDeployedText(name, environment string) i18n.Text {
+	if environment == "" {
+		return i18n.Textf("%s is not running.", name)
+	}
+
+	return i18n.Textf("%s is not deployed in %s.", name, environment)
 }
 
 // defaultToRemove returns the reference to remove if the user has named none. current is the application of the current
@@ -229,7 +286,7 @@ func defaultToRemove(ctx context.Context, s cli.Streams, h *reach.Host, current 
 		return "", i18n.Errorf("find the folder: %w", err)
 	}
 	for _, f := range all {
-		s.Notify("%s is not deployed on this host, but %s (%s) is; to remove that one, run %s",
+		s.Notify("Nothing is running for %s, but %s (%s) is running. To remove it, run: %s",
 			dir, f.Name, f.Reference(),
 			appdir.SelectorOf(f.Source, f.Environment).Removal())
 	}
@@ -240,7 +297,7 @@ func defaultToRemove(ctx context.Context, s cli.Streams, h *reach.Host, current 
 // as it was typed.
 func addLostFlag(cmd *cobra.Command) {
 	cmd.Flags().String("lost", "",
-		"give up these hosts, separated by commas, if they do not answer: they are gone for good")
+		"skip these hosts if they do not respond, because they are gone for good (comma-separated)")
 }
 
 // lostHosts returns the hosts that the user gives up with --lost.
@@ -251,28 +308,38 @@ func lostHosts(cmd *cobra.Command) []string {
 
 // DestroyCommand returns roboconf destroy.
 func DestroyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	var volumes bool
+	o := &downOptions{streams: s, host: h}
 	cmd := &cobra.Command{
-		Use:   "destroy [DIR|NAME] --at ENVIRONMENT",
+		Use:   "destroy [DIR|NAME] -e ENVIRONMENT",
 		Short: "Remove an application from an environment",
-		Long: "Undeploys the application in an environment, and removes its machines. It is roboconf down, " +
-			"but the environment must be named.\n" +
-			reach.ConfirmHelp +
-			"Exit code: 0 everything is removed, 1 another deployment may be meant, or a recipe failed, 2 the command failed.",
-		Example: "  roboconf destroy --at staging",
+		Long: "Stops the application in an environment, and removes its containers or the servers that were " +
+			"created for it. Volumes are kept unless you add -v.\n\n" +
+			"In a terminal, you confirm by typing the name of the environment. -y skips the question, unless the " +
+			"environment is protected or you add -v. A script needs --confirm NAME for a protected environment.\n\n" +
+			"Exit code: 0 if everything is removed, 1 if you may have meant another deployment or a cleanup " +
+			"script failed, 2 if the command could not run.",
+		Example: "  roboconf destroy -e staging --dry-run\n  roboconf destroy -e staging",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if _, environment := deployment.SplitReference(appdir.Of(args)); environment == "" {
-				return i18n.Errorf("name an environment with --at; roboconf down removes what runs on this host")
+				return missingEnvironmentError(appdir.Of(args))
 			}
-			return runDown(cmd, s, h, args, volumes)
+
+			return o.run(cmd, args)
 		},
 	}
 
-	cmd.Flags().BoolVar(&volumes, "volumes", false,
-		"also remove the volumes of its machines (machine.volumes), its generated passwords and its kept ports")
-	reach.AddConfirm(cmd)
-	addLostFlag(cmd)
-
+	o.addFlags(cmd)
 	return cmd
+}
+
+// missingEnvironmentError returns the error of destroy without an environment, which is never chosen by default.
+func missingEnvironmentError(dir string) error {
+	name := "NAME"
+	if list := environment.List(dir); len(list) == 1 {
+		name = list[0]
+	}
+
+	return i18n.Errorf("name the environment, as in `%s`; to remove what runs on this computer, use `%s`",
+		appdir.SelectorOf(dir, name).Removal(), appdir.SelectorOf(dir, "").Removal())
 }

@@ -22,8 +22,8 @@ func TestInterruptedDestroySaysWhatIsLeft(t *testing.T) {
 	cancel()
 
 	var screen strings.Builder
-	err := removeDeployment(ctx, cli.Streams{Out: &screen, Err: &screen}, d, api.RemovalRequest{})
-	const want = "machines may be left, and cost money; to remove them, run roboconf destroy shop --at staging again"
+	err := downOptions{streams: cli.Streams{Out: &screen, Err: &screen}}.remove(ctx, d, api.RemovalRequest{})
+	const want = "may still exist and cost money. To remove them, run `roboconf destroy shop -e staging` again"
 	if err == nil || !strings.Contains(screen.String(), want) {
 		t.Errorf("%v: %s", err, &screen)
 	}

@@ -21,10 +21,10 @@ If the host comes back, the manager ends what still runs there, and keeps its vo
 func GiveUpCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	named := ""
 	cmd := &cobra.Command{
-		Use:     "give-up HOST --at ENVIRONMENT",
+		Use:     "give-up HOST -e ENVIRONMENT",
 		Short:   "Give up a host that is dead",
 		Long:    strings.TrimSpace(giveUpHelp + reach.ConfirmHelp),
-		Example: "  roboconf give-up 10.0.0.7 --at prod\n  roboconf give-up /postgresql --at prod",
+		Example: "  roboconf give-up 10.0.0.7 -e prod\n  roboconf give-up /postgresql -e prod",
 		Args:    cli.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			d, err := h.Choose(cmd.Context(), named)

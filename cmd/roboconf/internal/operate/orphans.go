@@ -34,7 +34,7 @@ func OrphansCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"roboconf clean removes the rest.\n" +
 			"Hosts that do not answer are named after the list.\n" +
 			"Exit code: 0 there are none, 1 there are some, 2 a host could not be asked, or the command failed.",
-		Example: "  roboconf orphans --at staging",
+		Example: "  roboconf orphans -e staging",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			what, err := h.ChooseReference(appdir.Named(args))
@@ -70,7 +70,7 @@ func CleanCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"unless you add --kept.\n" +
 			"What another manager made stays, unless you add --lost with the name that roboconf orphans shows: " +
 			"do that if its host is gone for good.",
-		Example: "  roboconf clean --at staging\n  roboconf clean --at staging --lost shop-1a2b3c4d",
+		Example: "  roboconf clean -e staging\n  roboconf clean -e staging --lost shop-1a2b3c4d",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			d, list, listErr := findOrphans(cmd, s, h, appdir.Of(args))

@@ -22,21 +22,23 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-// HistoryCommand returns roboconf history.
-func HistoryCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+// ReleasesCommand returns roboconf releases.
+func ReleasesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var format string
 	var q api.DiffQuery
 	cmd := &cobra.Command{
-		Use:   "history [DIR|NAME]",
+		Use:   "releases [DIR|NAME]",
 		Short: "List the releases of a deployment",
-		Long: "Lists the releases, the oldest first. Each up, push or back that applies other files makes one.\n" +
-			fmt.Sprintf("The last %d are kept, the last good one, and those that instances still run.\n",
-				release.Kept) +
-			"roboconf back --release N returns to one. roboconf logs --actions shows everything that users did.\n" +
-			"\n" +
-			"Results: good (every instance ran it), applied (some instances kept older files), failed, aborted,\n" +
-			"replaced (by the next one, before it had a result).",
-		Example: "  roboconf history\n  roboconf history --at staging --release 3",
+		Long: fmt.Sprintf("Lists the releases, oldest first. Every up, deploy or rollback that changes something "+
+			"creates a release. Roboconf keeps the last %d, the last successful one, and any that is still "+
+			"running. Use roboconf rollback N to return to one, and roboconf logs --actions to see who did what.\n\n"+
+			"Results:\n"+
+			"  good      every service ran it\n"+
+			"  applied   some services still ran an older release\n"+
+			"  failed    it did not start\n"+
+			"  aborted   it was stopped before it was complete\n"+
+			"  replaced  the next release began before it had a result", release.Kept),
+		Example: "  roboconf releases\n  roboconf releases -e staging --release 3",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f, err := h.Choose(cmd.Context(), appdir.Named(args))
@@ -46,7 +48,7 @@ func HistoryCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 			switch flags := cmd.Flags(); {
 			case flags.Changed("release") && q.Release < 1, flags.Changed("from") && q.From < 1:
-				return i18n.Errorf("releases have numbers from 1 on; roboconf history lists them")
+				return i18n.Errorf("release numbers start at 1; roboconf releases lists them")
 			case q == api.DiffQuery{}:
 				return listReleases(cmd.Context(), s, f, format)
 			}

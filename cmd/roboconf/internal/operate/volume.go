@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -18,13 +19,12 @@ import (
 func VolumeCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "volume",
-		Short: "Manage the volumes of machines",
-		Long: "A volume keeps a folder of a machine after the machine is removed. Declare it in the target or in the " +
-			"data of an instance:\n" +
-			"machine.volumes = data:/var/lib/mysql. roboconf down keeps volumes, " +
-			"and the next machine at the same path of the same application\n" +
-			"uses them again. In a cloud, in a cluster and on hosts, list and remove see the volumes " +
-			"of this application and environment that no machine uses.",
+		Short: "List, copy and remove volumes",
+		Long: "A volume keeps data when its container is removed. roboconf down keeps volumes, and the next up " +
+			"uses them again. Volumes come from your Compose file, from packages, or from a line such as " +
+			"machine.volumes = data:/var/lib/mysql in a target.\n" +
+			"In a cloud, in a cluster and on SSH hosts, list and remove only see the unused volumes of this " +
+			"application and environment.",
 		Args: cobra.NoArgs,
 	}
 
@@ -33,7 +33,7 @@ func VolumeCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd.AddCommand(list, remove)
 
 	for _, sub := range cmd.Commands() {
-		reach.AddHostFlags(sub, "use the engine and the clouds of this environment, see roboconf push")
+		reach.AddHostFlags(sub, "environment to use (default: $ROBOCONF_ENV)")
 	}
 
 	reach.AddConfirm(remove)
@@ -48,10 +48,10 @@ func volumeListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var everybody bool
 	cmd := &cobra.Command{
 		Use:     "list",
-		Short:   "List the volumes of machines",
+		Short:   "List volumes",
 		Args:    cobra.NoArgs,
 		Long:    "Lists your volumes: name, application, machine, folder on the machine, user, deployment.",
-		Example: "  roboconf volume list --format json\n  roboconf volume list --at staging",
+		Example: "  roboconf volume list --json\n  roboconf volume list -e staging",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := h.ConnectHost(cmd, s)
 			if err != nil {
@@ -69,16 +69,18 @@ func volumeListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return cli.WriteJSON(s.Out, shown, "  ")
 			}
 
+			header := []i18n.Text{"NAME", "APPLICATION", "MACHINE", "FOLDER"}
 			var rows [][]string
 			for _, v := range shown {
 				row := []string{v.Name, v.App, v.Path, cmp.Or(v.Folder, "-")}
 				if !v.Cloud && v.Host == "" { // the other volumes all belong to the environment
 					row = append(row, s.Clean(cmp.Or(v.User, "?")), s.Clean(deploymentOf(v)))
+					header = append(header[:4], "USER", "DEPLOYMENT")
 				}
 				rows = append(rows, row)
 			}
 
-			err = s.Styles().Table(s.Out, nil, rows, nil)
+			err = s.List(rows, header...)
 
 			if hidden := len(all) - len(shown); hidden > 0 {
 				s.Notify("volumes of other users: %d; --all lists them", hidden)

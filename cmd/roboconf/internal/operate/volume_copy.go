@@ -42,14 +42,14 @@ func volumeCopyCommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 			Short: "Copy a folder of a machine to a file",
 			Long: "Writes a folder of a machine to FILE, as a tar archive with gzip. Only a complete one replaces FILE.\n" +
 				"Nothing is paused, so export the dumps of a database, not the files that it has open.",
-			Example: "  roboconf volume export --at prod /postgresql /var/backups/postgresql db.tgz",
+			Example: "  roboconf volume export -e prod /postgresql /var/backups/postgresql db.tgz",
 		}),
 		setUpFolderCommand(s, h, importFolder, &cobra.Command{
 			Use:   "import MACHINE FOLDER FILE",
 			Short: "Add the files of an export to a folder of a machine",
 			Long: "Adds the files of an export to a folder of a machine. It replaces no file or folder that is there.\n" +
 				"Exit code: 0 all are there, 1 some exist with another content, 2 the command failed.",
-			Example: "  roboconf volume import --at prod /postgresql /var/backups/postgresql db.tgz",
+			Example: "  roboconf volume import -e prod /postgresql /var/backups/postgresql db.tgz",
 		}),
 	}
 

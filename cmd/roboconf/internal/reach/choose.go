@@ -126,37 +126,45 @@ func (s Scope) DefaultToRemove() (deployment.Record, bool) {
 
 // noDefaultError returns an error that explains why the scope has no default deployment, and what the user can do.
 func (s Scope) noDefaultError() error {
-	elsewhere := environment.ElsewhereHint(appdir.Current())
-
 	switch {
 	case s.Damaged != nil && len(s.Own) == 0:
 		return s.Damaged
 	case s.Damaged != nil:
-		return i18n.Errorf("find the deployment: choose one with --site, because another one is damaged: %w", s.Damaged)
+		return i18n.Errorf("choose an application with -C, because the state of another one is damaged: %w", s.Damaged)
 	case len(s.Own) > 1 && s.inApplication():
-		return i18n.Errorf("this application has no lab, and runs in several environments; add %s",
-			formatAtFlags(s.Own))
+		return i18n.Errorf("%s runs in several environments; add %s", s.Own[0].Name, formatEnvironmentFlags(s.Own))
 	case len(s.Own) > 1:
-		return i18n.Errorf("find the deployment: there are %d on this host; choose one with --site", len(s.Own))
-	case len(s.Others) == 1:
-		other := s.Others[0]
-		return i18n.Errorf("%w: this application is not deployed, but another one named %s is; start this one with roboconf up, "+
-			"or choose the other one with --site %s%s",
-			api.ErrNoDeployment, other.Name, shellword.File(other.Reference()), elsewhere)
-	case len(s.Others) > 1:
-		return i18n.Errorf("%w: this application is not deployed; start it with roboconf up, "+
-			"or list the other ones with roboconf status --all%s", api.ErrNoDeployment, elsewhere)
+		return i18n.Errorf("%d applications are running; choose one with -C", len(s.Own))
+	case s.Project == nil:
+		return api.ErrNoDeployment.Errorf("no application is running. Start one with `roboconf up` in its folder.")
 	}
 
-	return i18n.Errorf("find the deployment: %w: nothing is deployed on this host; start with roboconf up DIR%s",
-		api.ErrNoDeployment, elsewhere)
+	if s.inApplication() {
+		return s.withOthers(deployment.NotRunningError(s.Project.Dir))
+	}
+
+	return s.withOthers(api.ErrNoDeployment.Errorf(
+		"this project is not running. Set it up with `roboconf init`, then run `roboconf up`."))
 }
 
-// formatAtFlags returns a text such as "--at a or --at b", with one flag for the environment of each deployment.
-func formatAtFlags(list []deployment.Record) i18n.Text {
+// withOthers adds to an error how to reach the deployments of other projects.
+func (s Scope) withOthers(err error) error {
+	switch len(s.Others) {
+	case 0:
+		return err
+	case 1:
+		return i18n.Errorf("%w\nAnother project is running: for %s, add -C %s",
+			err, s.Others[0].Name, shellword.File(s.Others[0].Reference()))
+	}
+
+	return i18n.Errorf("%w\nOther projects are running: roboconf status --all lists them.", err)
+}
+
+// formatEnvironmentFlags returns a text such as "-e a or -e b", with one flag for each deployment.
+func formatEnvironmentFlags(list []deployment.Record) i18n.Text {
 	var flags []string
 	for _, f := range list {
-		flags = append(flags, shellword.Join("--at", f.Environment))
+		flags = append(flags, shellword.Join("-e", f.Environment))
 	}
 	slices.Sort(flags)
 
@@ -196,7 +204,7 @@ func (h *Host) chooseNamed(ctx context.Context, named string) (Deployed, error) 
 	}
 
 	if named == "" {
-		h.notifyOnce(i18n.Textf("no application was named: this acts on %s", d.Name))
+		h.notifyOnce(i18n.Textf("Using the application %s.", d.Name))
 	} else {
 		h.AnnounceEnvironment(named, d)
 	}
@@ -291,9 +299,9 @@ func (h *Host) AnnounceDefault(scope Scope, f deployment.Record) {
 	case scope.inApplication():
 		h.AnnounceEnvironment("", Deployed{Name: f.Name, Environment: f.Environment})
 	case f.Environment == "":
-		h.notifyOnce(i18n.Textf("no application was named: this acts on the lab of %s (%s)", f.Name, f.Source))
+		h.notifyOnce(i18n.Textf("Using %s (%s), the only application that is running.", f.Name, f.Source))
 	default:
-		h.notifyOnce(i18n.Textf("no application was named: this acts on %s in %s (%s)",
+		h.notifyOnce(i18n.Textf("Using %s in %s (%s), the only application that is running.",
 			f.Name, f.Environment, f.Source))
 	}
 }
@@ -302,7 +310,7 @@ func (h *Host) AnnounceDefault(scope Scope, f deployment.Record) {
 // includes the environment.
 func (h *Host) AnnounceEnvironment(named string, d Deployed) {
 	if _, name := deployment.SplitReference(named); name == "" && d.Environment != "" {
-		h.notifyOnce(i18n.Textf("no environment was named: this acts on %s in %s", d.Name, d.Environment))
+		h.notifyOnce(i18n.Textf("Using %s in the environment %s.", d.Name, d.Environment))
 	}
 }
 
@@ -311,11 +319,11 @@ func (h *Host) AnnounceEnvironment(named string, d Deployed) {
 func (h *Host) AnnounceSimulation(dir string) {
 	hint := environment.ElsewhereHint(dir)
 	if running := h.DeploymentsOf(dir); len(running) > 0 && running[0].Environment != "" {
-		hint = i18n.Textf("; to ask an environment, add %s", formatAtFlags(running))
+		hint = i18n.Textf("; for an environment, add %s", formatEnvironmentFlags(running))
 	}
 
 	if hint != "" {
-		h.notifyOnce(i18n.Textf("no lab runs, so this simulates the files%s", hint))
+		h.notifyOnce(i18n.Textf("The application is not running on this computer, so this is a simulation%s", hint))
 	}
 }
 

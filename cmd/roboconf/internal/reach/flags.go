@@ -31,7 +31,7 @@ func AddEnvironmentFlag(s cli.Streams, commands ...*cobra.Command) {
 
 		at := ""
 		run := cmd.RunE
-		cmd.Flags().StringVar(&at, "at", "", "the environment of the application, see roboconf push")
+		cmd.Flags().StringVar(&at, "at", "", "environment to use (default: $ROBOCONF_ENV)")
 		appdir.CompleteEnvironments(cmd, "at")
 
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -73,9 +73,9 @@ func checkNoEmptyArguments(cmd *cobra.Command, args []string) error {
 	// Only commands with --confirm are destructive.
 	case cmd.Flags().Lookup("confirm") == nil:
 	case empty("at"):
-		return i18n.Errorf("--at is empty: name an environment, or leave the flag out for this host")
+		return i18n.Errorf("-e is empty: name an environment, or leave the flag out")
 	case empty("site"):
-		return i18n.Errorf("--site is empty: name an application, or leave the flag out")
+		return i18n.Errorf("-C is empty: name an application, or leave the flag out")
 	case slices.ContainsFunc(args, blank) && (cmd.Name() != "do" || args[0] != "describe"):
 		return i18n.Errorf("an argument is empty: give it a value, or leave it out")
 	}
@@ -108,17 +108,17 @@ func (h *Host) AcceptSite(commands ...*cobra.Command) {
 func (h *Host) PrependApplication(cmd *cobra.Command, beginsWithApp func(args []string) bool) {
 	cmd.Annotations = map[string]string{siteIsArgumentAnnotation: "true"}
 
-	application := cmd.Flags().String("site", "", "the application, in place of the first argument")
+	application := cmd.Flags().String("site", "", "application to use (default: this project)")
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		given := len(args) > 0 && (beginsWithApp == nil || beginsWithApp(args))
 		switch {
 		case given && h.isEnvironment(cmd, args[0]):
-			return i18n.Errorf("%s is an environment of this application: write --at %s", args[0],
+			return i18n.Errorf("%s is an environment; did you mean %s -e %s?", args[0], cmd.CommandPath(),
 				shellword.Join(args[0]))
 		case given && h.classifyArgument(args[0]) == argumentIsAmbiguous:
 			return i18n.Errorf("%s is a part of this application, and also the name of another one; "+
-				"to choose the other one, write --site %s", args[0], shellword.Join(args[0]))
+				"to choose the other one, write -C %s", args[0], shellword.Join(args[0]))
 		case *application != "" && given:
 			return appdir.NamedTwiceError(args[0])
 		case *application != "":
@@ -158,7 +158,7 @@ func (h *Host) AcceptApplication(cmd *cobra.Command) {
 // AddHostFlags adds --at and --site to a command that acts on the host of a manager. ConnectHost reads them.
 func AddHostFlags(cmd *cobra.Command, atUsage string) {
 	cmd.Flags().String("at", "", atUsage)
-	cmd.Flags().String("site", "", "with --at, the folder of the application (default: this folder)")
+	cmd.Flags().String("site", "", "with -e, the folder of the application (default: this folder)")
 	appdir.CompleteEnvironments(cmd, "at")
 }
 

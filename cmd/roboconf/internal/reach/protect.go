@@ -24,7 +24,7 @@ const ConfirmHelp = "In an environment it asks for the name of the environment f
 
 // AddConfirm adds --confirm to a command that can stop or destroy something in an environment.
 func AddConfirm(cmd *cobra.Command) {
-	cmd.Flags().String("confirm", "", "the name of the environment, in place of typing it when asked")
+	cmd.Flags().String("confirm", "", "confirm with the name of the environment, instead of typing it when asked")
 }
 
 // ChooseToChange is like Choose, but for a command with --site that changes the deployment. It also sets up the client

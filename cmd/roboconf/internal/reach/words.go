@@ -61,3 +61,12 @@ func isPartOf(dir, word string) bool {
 
 	return false
 }
+
+// IsService reports whether an argument that should name an application names a service of the current one instead.
+func (h *Host) IsService(arg string) bool {
+	name, _ := deployment.SplitReference(arg)
+	dir := appdir.Current()
+
+	return appdir.IsApplication(dir) && h.classifyArgument(name) == argumentIsOther && isPartOf(dir, name) &&
+		!strings.EqualFold(name, deployment.DisplayName(dir))
+}

@@ -35,7 +35,7 @@ func TestWaitingInALog(t *testing.T) {
 
 	text := out.String()
 	const trouble = "/a, /b: nothing arrives\nthe console of /a, /b ends with:\n  | try 120\n" +
-		"2 machines run and cost money: /a, /b; to end that, run roboconf destroy --at staging\n"
+		"2 machines run and cost money: /a, /b; to end that, run roboconf destroy -e staging\n"
 	if !strings.HasPrefix(text, "waiting for its agent: /a 2s, /b 2s\n") || !strings.Contains(text, trouble) ||
 		strings.Count(text, "\n") != 24 {
 		t.Error(text)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/names"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/i18n"
@@ -22,6 +23,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/textfile"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -31,26 +33,28 @@ import (
 func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "config",
-		Short: "Set the variables and secrets of your program",
-		Long: `Sets environment variables for all present and future processes of your program,
-or for one component: in the lab, or with --at in an environment. They win over
-.env and the model. The next up or push rolls a change out.
-
-The lab reads .env. An environment does not: set or import what it needs.`,
-		Example: `  roboconf config set MODE=production --at prod
-  roboconf config set --secret API_KEY --at prod
-  roboconf config import .env.production --at prod
-  roboconf config list --at prod`,
+		Short: "Manage environment variables and secrets",
+		Long: "Manages the environment variables of your program, on this computer or, with -e, in an " +
+			"environment. They apply to all of its services unless you choose one with --service, and they " +
+			"override .env and the model. Changes take effect with the next up or deploy.\n\n" +
+			"On this computer, .env is read too. An environment does not read it, so set or import the variables " +
+			"that it needs.",
+		Example: `  roboconf config set MODE=production -e prod
+  roboconf config set --secret API_KEY -e prod
+  roboconf config import .env.production -e prod
+  roboconf config list -e prod`,
 	}
 
-	for _, sub := range []func(*scope) *cobra.Command{setCommand, unsetCommand, listCommand, importCommand} {
+	for _, sub := range []func(*scope) *cobra.Command{listCommand, getCommand, setCommand, unsetCommand, importCommand} {
 		sc := &scope{streams: s, host: h}
 		sc.cmd = sub(sc)
 
 		flags := sc.cmd.Flags()
-		flags.StringVar(&sc.environment, "at", "", "the environment (default: the lab)")
-		flags.StringVar(&sc.dir, "site", "", "the folder of the application (default: this folder)")
-		flags.StringVarP(&sc.component, "component", "c", "", "only this component, or that of this instance")
+		flags.StringVar(&sc.environment, "at", "", "environment to use (default: $ROBOCONF_ENV)")
+		flags.StringVar(&sc.dir, "site", "", appdir.FolderUsage)
+		flags.StringVarP(&sc.component, "service", "s", "", "only for this service, or this component of the model")
+		cli.AddSpelling(sc.cmd, flags.Lookup("service"), cli.Spelling{Name: "component", Shorthand: "c", Hidden: true})
+		_ = sc.cmd.RegisterFlagCompletionFunc("service", names.Complete(h)) // the flag was just defined
 		appdir.CompleteEnvironments(sc.cmd, "at")
 		cmd.AddCommand(sc.cmd)
 	}
@@ -65,14 +69,17 @@ type scope struct {
 	cmd                         *cobra.Command
 	dir, environment, component string
 	template                    *template.Template // set by load
+	services                    []api.Service      // set by serviceNames
 }
 
 // findApplication finds the application, and checks that it has the environment.
 func (sc *scope) findApplication() error {
-	for _, name := range []string{"at", "component"} { // an unset variable of a script must not choose another scope
-		if flag := sc.cmd.Flags().Lookup(name); flag.Changed && flag.Value.String() == "" {
-			return i18n.Errorf("the value of --%s is empty", name)
-		}
+	// An unset variable of a script must not choose another scope.
+	switch flags := sc.cmd.Flags(); {
+	case flags.Changed("at") && sc.environment == "":
+		return i18n.Errorf("-e is empty: name an environment, or leave the flag out")
+	case flags.Changed("service") && sc.component == "":
+		return i18n.Errorf("--service is empty: name a service, or leave the flag out")
 	}
 
 	if !sc.cmd.Flags().Changed("site") && sc.dir == "" {
@@ -80,7 +87,7 @@ func (sc *scope) findApplication() error {
 	}
 
 	if !appdir.IsApplication(sc.dir) {
-		return i18n.Errorf("%s has no application; create one with roboconf init, or name one with --site", sc.dir)
+		return i18n.Errorf("%s has no application; create one with roboconf init, or name one with -C", sc.dir)
 	}
 	if sc.environment != "" && !slices.Contains(environment.List(sc.dir), sc.environment) {
 		return i18n.Errorf("the application has no environment %s; %s", sc.environment, appdir.EnvironmentsOf(sc.dir))
@@ -114,7 +121,7 @@ func (sc *scope) warnIfLabChanged() {
 
 	current, _ := sc.host.CurrentScope() // the files were changed either way
 	if f, found := current.Default(); found && f.Environment != "" {
-		sc.streams.Notify("no environment was named: this changed the lab, which does not run; for %s, add --at %[1]s",
+		sc.streams.Notify("This changed the variables for this computer only; for %s, add -e %[1]s.",
 			f.Environment)
 	}
 }
@@ -132,8 +139,17 @@ func (sc *scope) load() (err error) {
 	return err
 }
 
+// loadToRead is like load, for a command that only reads.
+func (sc *scope) loadToRead() error {
+	if err := sc.chooseToRead(); err != nil {
+		return err
+	}
+
+	return sc.load()
+}
+
 // componentNamed returns the component with the given name in any letter case, or else the component of the instances
-// with that name.
+// with that name, or else that of the service.
 func componentNamed(app *model.Application, name string) (string, error) {
 	var known, found []string
 	for _, c := range app.Graph.Components() {
@@ -156,13 +172,38 @@ func componentNamed(app *model.Application, name string) (string, error) {
 		}
 	}
 
-	if len(found) == 1 {
+	switch {
+	case len(found) == 1:
 		return found[0], nil
-	} else if found != nil {
-		known = found
+	case len(found) > 1:
+		return "", i18n.Errorf("%s is ambiguous; use one of: %s", name, strings.Join(found, ", "))
 	}
 
-	return "", i18n.Errorf("--component %s: choose one of %s", name, strings.Join(known, ", "))
+	services, err := names.Services(names.FromModel(app), []string{name})
+	if err != nil {
+		return "", err
+	}
+
+	return services[0].Replicas[0].Component, nil
+}
+
+// serviceNames returns the names under which users know components: that of a service that runs the component, or else
+// its own.
+func (sc *scope) serviceNames(components []string) []string {
+	if sc.services == nil {
+		sc.services = names.FromModel(sc.template.App).Services()
+	}
+
+	var list []string
+	for _, component := range components {
+		runsIt := func(s api.Service) bool { return s.Replicas[0].Component == component }
+		if at := slices.IndexFunc(sc.services, runsIt); at >= 0 {
+			component = sc.services[at].Name
+		}
+		list = append(list, component)
+	}
+
+	return list
 }
 
 // variablesFile returns the path of the file with the variables of the lab or the environment.
@@ -219,6 +260,6 @@ func (sc *scope) editFile(change func(text string) string) error {
 }
 
 func (sc *scope) printHowToApply() {
-	sc.streams.Print("saved in %s; to apply it: %s", sc.variablesFile(), sc.selector().Apply())
+	sc.streams.Print("Saved in %s. To apply it, run: %s", sc.variablesFile(), sc.selector().Apply())
 	sc.warnIfLabChanged()
 }

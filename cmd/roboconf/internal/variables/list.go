@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/build"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -31,40 +32,50 @@ type variableRow struct {
 // variables have mistakes, it still prints them, and then fails.
 func listCommand(sc *scope) *cobra.Command {
 	asJSON := false
+	onlySecrets := false
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "Show each variable with its origin",
-		Long: "Shows the variables that the next up or push gives to processes. Secrets, and\n" +
-			"values that look like one, are masked.\n" +
-			"Without --at, it shows the deployment that status shows, or else the lab. --site . always means the lab.",
-		Example: "  roboconf config list --at prod",
+		Short: "List the variables and where they come from",
+		Long: "Lists the variables that your services get after the next up or deploy. Secrets, and values that " +
+			"look like secrets, are masked.\n" +
+			"Without -e, it uses the same deployment as status, or else this computer.",
+		Example: "  roboconf config list -e prod",
 		Args:    cli.ExactArgs(0),
 		RunE: func(*cobra.Command, []string) error {
-			if err := sc.chooseToRead(); err != nil {
+			if err := sc.loadToRead(); err != nil {
 				return err
 			}
 
-			if err := sc.load(); err != nil {
-				return err
+			rows, mistakes := sc.readRows()
+			if rows == nil {
+				return mistakes
 			}
 
-			written, err := sc.readVariables()
-			if err != nil {
-				return err
-			}
-
-			list, mistakes := sc.listVariables(written)
-
+			rows = slices.DeleteFunc(rows, func(r variableRow) bool { return onlySecrets && !r.Secret })
 			if asJSON {
-				return cmp.Or(cli.WriteJSON(sc.streams.Out, groupIntoRows(list), "  "), mistakes)
+				return cmp.Or(cli.WriteJSON(sc.streams.Out, rows, "  "), mistakes)
 			}
 
-			return cmp.Or(sc.printRows(groupIntoRows(list)), mistakes)
+			return cmp.Or(sc.printRows(rows, onlySecrets), mistakes)
 		},
 	}
 
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	cmd.Flags().BoolVar(&onlySecrets, "secret", false, "list only the secrets")
+	cli.JSONFlag(cmd, &asJSON)
+
 	return cmd
+}
+
+// readRows returns the variables of the scope. It returns both rows and an error if the variables have mistakes, and no
+// rows if their file cannot be read.
+func (sc *scope) readRows() ([]variableRow, error) {
+	written, err := sc.readVariables()
+	if err != nil {
+		return nil, err
+	}
+
+	list, mistakes := sc.listVariables(written)
+	return groupIntoRows(list), mistakes
 }
 
 // listVariables returns the variables that the components of the scope get. See build.List.
@@ -112,19 +123,30 @@ func groupIntoRows(list []build.Variable) []variableRow {
 	return rows
 }
 
-func (sc *scope) printRows(rows []variableRow) error {
-	if len(rows) == 0 {
-		sc.streams.Print("no variable is set; to set one: %s", sc.selector().CommandWith("config set", "NAME=VALUE"))
+func (sc *scope) printRows(rows []variableRow, onlySecrets bool) error {
+	if len(rows) == 0 && onlySecrets {
+		sc.streams.Print("No secret is set. To set one, run: %s", sc.selector().CommandWith("config set", "--secret NAME"))
 		return nil
+	}
+
+	if len(rows) == 0 {
+		sc.streams.Print("No variable is set. To set one, run: %s", sc.selector().CommandWith("config set", "NAME=VALUE"))
+		return nil
+	}
+
+	// In a pipe, the third column keeps the names of components, because scripts read them.
+	heading := i18n.Text("COMPONENTS")
+	namesOf := slices.Clone[[]string]
+	if cli.TerminalOf(sc.streams.Out) != nil {
+		heading, namesOf = "SERVICES", sc.serviceNames
 	}
 
 	var cells [][]string
 	for _, r := range rows {
-		cells = append(cells, []string{r.Name, formatCell(r.Value), strings.Join(r.Components, ", "), r.Origin})
+		cells = append(cells, []string{r.Name, formatCell(r.Value), strings.Join(namesOf(r.Components), ", "), r.Origin})
 	}
 
-	return sc.streams.Styles().Table(sc.streams.Out,
-		sc.streams.Texts("NAME", "VALUE", "COMPONENTS", "ORIGIN"), cells, nil)
+	return sc.streams.Styles().Table(sc.streams.Out, sc.streams.Texts("NAME", "VALUE", heading, "ORIGIN"), cells, nil)
 }
 
 // formatCell returns a value on one line for a table. It quotes the value if necessary, and shortens a long one.

@@ -28,37 +28,88 @@ type assignment struct {
 // With --secret, it reads the value from a prompt or the standard input, and stores it encrypted.
 func setCommand(sc *scope) *cobra.Command {
 	secret := false
+	inline := false
 	cmd := &cobra.Command{
 		Use:   "set NAME=VALUE... | --secret NAME",
 		Short: "Set variables, or a secret",
-		Long: `Writes variables into the file of the environment or of the lab. With --secret,
-asks for the value or reads it from the standard input, and stores it encrypted
-on the host of the manager; the file only gets a reference.`,
-		Example: "  roboconf config set MODE=production WORKERS=4 --at prod\n" +
-			"  roboconf config set --secret TLS_KEY --component web --at prod < key.pem",
+		Long: "Saves variables for this computer, or with -e for an environment. With --secret, the value is " +
+			"read from a prompt or from the standard input and stored encrypted, so it never appears in the " +
+			"files of your project.",
+		Example: "  roboconf config set MODE=production WORKERS=4 -e prod\n" +
+			"  roboconf config set --secret TLS_KEY --service web -e prod < key.pem",
 		Args: cli.MinimumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			list, err := parseAssignments(args, secret)
-			if err == nil {
-				err = sc.load()
-			}
-			if err == nil {
-				err = sc.checkAssignments(list)
-			}
-			if err == nil && secret {
-				list[0].value, err = cli.ReadSecretValue(cmd.Context(), sc.streams, list[0].name, environ.MaxVariable)
+		RunE: func(_ *cobra.Command, args []string) error {
+			if inline {
+				return sc.setInlineSecrets(args)
 			}
 
-			if err != nil {
-				return err
-			}
-
-			return sc.setVariables(list)
+			return sc.set(args, secret)
 		},
 	}
 
 	cmd.Flags().BoolVar(&secret, "secret", false, "read the value from a prompt or the standard input, and encrypt it")
+	cmd.Flags().BoolVar(&inline, InlineSecretsFlag, false, "")
+	cmd.Flag(InlineSecretsFlag).Hidden = true
+
 	return cmd
+}
+
+// InlineSecretsFlag makes "config set" store NAME=VALUE as a secret. It is what "roboconf secrets set" stands for.
+const InlineSecretsFlag = "inline-secrets"
+
+// set sets the variables of the arguments, or reads the value of one secret and sets that.
+func (sc *scope) set(args []string, secret bool) error {
+	list, err := parseAssignments(args, secret)
+	if err != nil {
+		return err
+	}
+
+	if err := sc.load(); err != nil {
+		return err
+	}
+
+	if err := sc.checkAssignments(list); err != nil {
+		return err
+	}
+
+	if secret {
+		list[0].value, err = cli.ReadSecretValue(sc.cmd.Context(), sc.streams, list[0].name, environ.MaxVariable)
+		if err != nil {
+			return err
+		}
+	}
+
+	return sc.setVariables(list)
+}
+
+// setInlineSecrets sets secrets whose values are on the command line. A single name without a value is asked for.
+func (sc *scope) setInlineSecrets(args []string) error {
+	if len(args) == 1 && !strings.Contains(args[0], "=") {
+		return sc.set(args, true)
+	}
+
+	list, err := parseAssignments(args, false)
+	if err != nil {
+		return err
+	}
+
+	for k := range list {
+		if list[k].value == "" {
+			return i18n.Errorf("the value of the secret %s is empty", list[k].name)
+		}
+		list[k].secret = true
+	}
+
+	if err := sc.load(); err != nil {
+		return err
+	}
+
+	if err := sc.setVariables(list); err != nil {
+		return err
+	}
+
+	sc.streams.Notify("Your shell may keep the value in its history. Leave out =VALUE to type it at a prompt instead.")
+	return nil
 }
 
 // parseAssignments parses the arguments of set. Its errors do not quote an argument, because it may be a secret.
@@ -88,10 +139,10 @@ func importCommand(sc *scope) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "import FILE",
 		Short: "Set the variables of a file such as .env",
-		Long: `Reads a file as Compose reads .env; - is the standard input. Values that look like
-secrets are stored as secrets. Names that the model sets, such as DATABASE_URL,
-are left out; config set overrides them.`,
-		Example: "  roboconf config import .env.production --at prod",
+		Long: "Imports the variables of a file in the format of .env; use - for the standard input. Values that " +
+			"look like secrets are stored as secrets. Variables that the model already sets, such as " +
+			"DATABASE_URL, are skipped; use config set to override them.",
+		Example: "  roboconf config import .env.production -e prod",
 		Args:    cli.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := sc.load(); err != nil {
@@ -173,8 +224,8 @@ func (sc *scope) checkAssignments(list []assignment) error {
 		case len(a.name+"="+a.value) >= environ.MaxVariable:
 			return i18n.Errorf("the value of %s has more than %d KiB", a.name, environ.MaxVariable>>10)
 		case len(sc.componentsUsing(a.name)) == 0:
-			return i18n.Errorf("no process would get %s, because no component is built or has a source folder; "+
-				"name one with --component", a.name)
+			return i18n.Errorf("no service would get %s, because none is built from your source; choose one with "+
+				"--service", a.name)
 		}
 	}
 
@@ -205,7 +256,7 @@ func (sc *scope) setVariables(list []assignment) error {
 	}
 
 	for _, a := range list {
-		if users := strings.Join(sc.componentsUsing(a.name), ", "); a.secret {
+		if users := strings.Join(sc.serviceNames(sc.componentsUsing(a.name)), ", "); a.secret {
 			sc.streams.Print("%s is set as a secret for %s", a.name, users)
 		} else {
 			sc.streams.Print("%s is set for %s", a.name, users)
@@ -246,10 +297,11 @@ func (sc *scope) storeSecrets(list []assignment) error {
 
 func unsetCommand(sc *scope) *cobra.Command {
 	return &cobra.Command{
-		Use:     "unset NAME...",
-		Short:   "Remove variables",
-		Long:    "Removes variables that config has set. A secret stays stored, because what runs\nand roboconf back need it.",
-		Example: "  roboconf config unset DEBUG --at prod",
+		Use:   "unset NAME...",
+		Short: "Remove variables",
+		Long: "Removes variables that were set with config set. The value of a secret stays stored, because " +
+			"the running release and rollbacks still need it.",
+		Example: "  roboconf config unset DEBUG -e prod",
 		Args:    cli.MinimumNArgs(1),
 		RunE:    func(_ *cobra.Command, names []string) error { return sc.unsetVariables(names) },
 	}

@@ -32,7 +32,7 @@ func (p *Pod) Install(ctx context.Context, progress func(i18n.Text)) error {
 
 	if previous == nil {
 		if err = p.waitUntilClear(ctx, p.limits().Creating, progress, p.findObstacle); err != nil {
-			progress(i18n.Textf("the objects of the manager stay until roboconf destroy --at %s", p.Environment))
+			progress(i18n.Textf("the objects of the manager stay until roboconf destroy -e %s", p.Environment))
 		}
 		return err
 	}
