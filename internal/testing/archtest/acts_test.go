@@ -28,7 +28,7 @@ var withoutRoute = map[string]string{
 	"packages: upgrade": onFiles, "packages: restore": onFiles, "packages: remove": onFiles,
 	"learn: check": onFiles, "learn: list": onFiles, "learn: pack": onFiles, "learn: unpack": onFiles,
 
-	"init: init": onFiles, "list: list": onFiles, "set: unset": onFiles,
+	"init: init": onFiles, "list: list": onFiles, "get: get": onFiles, "set: unset": onFiles,
 
 	"login: logout": onHost, "class: class": onHost, "class: show": onFiles,
 	"kit: kit": onHost, "kit: load": onHost, "kit: make": onHost, "kit: remove": onHost,
@@ -65,7 +65,7 @@ var forScripts = map[string]string{
 // wiring is what commands may call in package deployment: it names and finds deployments, and acts on none.
 var wiring = []string{
 	"Host.Find", "Host.Identify", "Host.List", "Host.Uses", "In", "Options.Host", "Record.Reference", "Root",
-	"SplitReference", "TrustIn", "ClusterDomain",
+	"SplitReference", "TrustIn", "ClusterDomain", "DisplayName", "NotRunningError",
 	"CheckKubeconfigs", "KubeconfigUses", "TargetUses", // the command itself reads the kubeconfig to reach a pod
 	"OwnerOf", "Owner.Secrets", // the command itself fetches the prices of a cloud
 	"CheckSystem",               // it only compares the name of a system
