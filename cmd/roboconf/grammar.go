@@ -17,23 +17,16 @@ import (
 // All commands share one grammar: roboconf COMMAND [ARGUMENTS] [-e ENVIRONMENT] [-C DIR]. The common flags may also
 // precede the command. flags.go adds them, and environment.go has the default of -e.
 
-// helpGroups are the sections of the help, in the order in which users need them. Other commands are listed last.
+// helpGroups are the sections of "help --all", in the order in which users need them. Other commands are listed last.
 var helpGroups = []struct{ title, commands string }{
-	{"Write an application:", "init new add packages check fmt explain inspect graph learn class"},
-	{"Simulate it:", "sim test what-if calibrate"},
-	{"Run it on this host:", "up down bind image kit volume"},
-	{
-		"Run it in an environment, on hosts or in a cloud:",
-		"env deploy push plan diff rollback destroy config secret trust login logout",
-	},
-	{
-		"Look at what runs, here or with --at ENVIRONMENT:",
-		"status open why logs releases rules exec port forward shell drift",
-	},
-	{
-		"Operate and repair it:",
-		"do restart stop start scale run backup fault doctor orphans clean give-up dead-letters manage token",
-	},
+	{"Develop:", "init new up down add packages check fmt explain"},
+	{"Design and simulate:", "graph inspect sim test what-if calibrate"},
+	{"Deploy:", "env plan diff deploy push releases rollback destroy"},
+	{"Inspect:", "status logs why open port rules drift"},
+	{"Operate:", "restart stop start scale exec run shell forward config secret backup volume image bind"},
+	{"Manage access:", "trust login logout token"},
+	{"Troubleshoot and repair:", "doctor do fault orphans clean give-up dead-letters manage"},
+	{"Learn and teach:", "learn class kit"},
 }
 
 // aliases maps commands at any level to the other name under which they are commonly known. A word with several
@@ -52,9 +45,10 @@ func addInGroups(root *cobra.Command, commands []*cobra.Command) {
 	for _, g := range helpGroups {
 		root.AddGroup(&cobra.Group{ID: g.title, Title: g.title})
 		for name := range strings.FieldsSeq(g.commands) {
-			cmd := commands[slices.IndexFunc(commands, func(c *cobra.Command) bool { return c.Name() == name })]
-			cmd.GroupID = g.title
-			root.AddCommand(cmd)
+			if at := slices.IndexFunc(commands, func(c *cobra.Command) bool { return c.Name() == name }); at >= 0 {
+				commands[at].GroupID = g.title
+				root.AddCommand(commands[at])
+			}
 		}
 	}
 

@@ -11,12 +11,19 @@ import (
 	"github.com/roboconf/workbench/docs/start"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/tui/theme"
 )
 
 // addHelp adds --help, roboconf help and roboconf completion. Nothing is translated before one of them runs.
 func addHelp(root *cobra.Command, s cli.Streams) {
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
-		_, _ = io.WriteString(s.Out, s.Styles().Help(help.In(s.Language()).Page(cmd))) // the reader has closed the pipe
+		if cmd.HasParent() {
+			printHelp(s, cmd)
+			return
+		}
+
+		highlight := func(title string) string { return s.Styles().Paint(theme.TitleFocused, title) }
+		_, _ = io.WriteString(s.Out, help.In(s.Language()).Overview(cmd, highlight)) // the reader has closed the pipe
 	})
 
 	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
@@ -39,6 +46,11 @@ func addHelp(root *cobra.Command, s cli.Streams) {
 	}
 }
 
+// printHelp prints the whole help of a command.
+func printHelp(s cli.Streams, cmd *cobra.Command) {
+	_, _ = io.WriteString(s.Out, s.Styles().Help(help.In(s.Language()).Page(cmd))) // the reader has closed the pipe
+}
+
 // completionSetupCommands has the command that loads the completion into each shell, as cobra documents it.
 var completionSetupCommands = map[string]string{
 	"bash":       "source <(roboconf completion bash)",
@@ -50,15 +62,19 @@ var completionSetupCommands = map[string]string{
 // helpCommand returns the command "help", which prints the help of a command, or fails with advice if the command is
 // unknown. Its subcommand "tutorial" prints the tutorial in the user's language.
 func helpCommand(s cli.Streams) *cobra.Command {
+	all := false
 	cmd := &cobra.Command{
 		Use:     "help [COMMAND]",
 		Short:   "Show the help of a command, or the tutorial",
-		Example: "  roboconf help env add\n  roboconf help tutorial | less",
+		Example: "  roboconf help --all\n  roboconf help env add\n  roboconf help tutorial | less",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			topic, rest, err := cmd.Root().Find(args)
 			switch {
 			case err != nil:
 				return err
+			case all && len(rest) == 0:
+				printHelp(s, topic)
+				return nil
 			case len(rest) == 0 || !topic.HasSubCommands():
 				return topic.Help()
 			case topic.HasParent():
@@ -70,6 +86,7 @@ func helpCommand(s cli.Streams) *cobra.Command {
 		ValidArgsFunction: completeHelpTopics,
 	}
 
+	cmd.Flags().BoolVarP(&all, "all", "a", false, "list all commands")
 	cmd.AddCommand(&cobra.Command{
 		Use:     "tutorial",
 		Aliases: []string{"tutoriel"},

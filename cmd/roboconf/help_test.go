@@ -24,7 +24,7 @@ func TestHelpHasItsFrench(t *testing.T) {
 	used := map[string]bool{}
 	var missing strings.Builder
 	for _, cmd := range allCommands(rootCommand(cli.Streams{}, newHost(nil))) {
-		help.Translator(func(english string) string {
+		tr := help.Translator(func(english string) string {
 			french, found := locale.FrenchHelp()[english]
 			if !found && !used[english] {
 				fmt.Fprintf(&missing, "# %s\n%s\n\t\n", cmd.CommandPath(), strings.ReplaceAll(english, "\n", "¶"))
@@ -34,7 +34,10 @@ func TestHelpHasItsFrench(t *testing.T) {
 
 			used[english] = true
 			return english
-		}).Page(cmd)
+		})
+
+		tr.Page(cmd)
+		tr.Overview(cmd.Root(), strings.Clone)
 	}
 
 	if missing.Len() > 0 {
@@ -55,6 +58,18 @@ func TestHelpFitsTheTerminal(t *testing.T) {
 			if utf8.RuneCountInString(line) > help.Width {
 				t.Errorf("%s: too wide: %s", cmd.CommandPath(), line)
 			}
+		}
+	}
+}
+
+// The overview leaves a row for the prompt.
+func TestOverviewFitsOneScreen(t *testing.T) {
+	for _, lang := range []diag.Language{diag.English, diag.French} {
+		text := help.In(lang).Overview(rootCommand(cli.Streams{}, newHost(nil)), strings.Clone)
+		isTooWide := func(line string) bool { return utf8.RuneCountInString(line) > 80 }
+
+		if strings.Count(text, "\n") > 23 || slices.ContainsFunc(strings.Split(text, "\n"), isTooWide) {
+			t.Errorf("it does not fit 80x24:\n%s", text)
 		}
 	}
 }

@@ -59,16 +59,14 @@ func rootCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	domain := ""
 	root := &cobra.Command{
 		Use:   "roboconf [--trace FILE] [DIR]",
-		Short: "Design, simulate, run and ship distributed applications",
-		Long: "Roboconf Workbench: design a distributed application as a graph, simulate it,\n" +
-			"run it in containers on this host, then push it to SSH hosts or a cloud.\n" +
-			"\n" +
-			"Commands work on the current folder. Name another application as the first\n" +
-			"argument or with --site, and an environment with --at or --to.\n" +
-			"\n" +
-			"With a folder, opens the workbench on it; without one, shows the samples.\n" +
-			"With --plain, or if TERM is dumb, reads commands and prints plain lines, for\n" +
-			"screen readers and scripts.",
+		Short: "Design, simulate, run and deploy distributed applications",
+		Long: "Roboconf Workbench runs your application in containers on this computer, simulates its failures, " +
+			"and deploys it to SSH hosts or a cloud.\n\n" +
+			"Commands act on the project in the current folder. Use -C for another project, and -e for an " +
+			"environment. -y skips confirmations, -n shows what would change, and --json prints JSON. These " +
+			"flags may come before or after the command.\n\n" +
+			"Without a command, it opens the workbench on DIR, or shows the samples. With --plain, or if TERM is " +
+			"dumb, the workbench reads commands and prints plain lines, for screen readers and scripts.",
 		Example: "  roboconf help tutorial\n  roboconf new lamp --from lamp\n  roboconf lamp\n" +
 			"  echo simulate | roboconf --plain lamp",
 		Args:                       cobra.ArbitraryArgs,

@@ -13,7 +13,7 @@ import (
 func TestColouredHelpHasTheSameText(t *testing.T) {
 	t.Setenv("COLORFGBG", "")
 
-	for _, args := range [][]string{{"--help"}, {"help", "check"}, {"image", "--help"}} {
+	for _, args := range [][]string{{"--help"}, {"help", "--all"}, {"help", "check"}, {"image", "--help"}} {
 		var plain, coloured strings.Builder
 		run(args, cli.Streams{Out: &plain, Err: &plain})
 		run(args, cli.Streams{Out: &coloured, Err: &coloured, Color: true})

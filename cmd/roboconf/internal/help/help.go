@@ -106,15 +106,44 @@ func (tr Translator) formatCommands(parent *cobra.Command, group string) string 
 	return b.String()
 }
 
-// formatFlags lists the visible flags with their descriptions.
+// formatFlags lists the visible flags with their descriptions, the usual ones first.
 func (tr Translator) formatFlags(set *pflag.FlagSet) string {
-	var rows [][2]string
+	var flags []*pflag.Flag
 	set.VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden {
-			rows = append(rows, [2]string{tr.flagName(f), tr.flagUsage(f) + tr.flagDefault(f)})
+			flags = append(flags, f)
 		}
 	})
+
+	slices.SortStableFunc(flags, func(a, b *pflag.Flag) int { return flagRank(a) - flagRank(b) })
+
+	var rows [][2]string
+	for _, f := range flags {
+		rows = append(rows, [2]string{tr.flagName(f), tr.flagUsage(f) + tr.flagDefault(f)})
+	}
+
 	return formatTable(rows)
+}
+
+var (
+	// usualFlags are the flags without a letter that users need most often.
+	usualFlags = []string{"profile", "since", "secret", "fix", "console"}
+	// commonFlags are the flags that most commands have, in the order of the overview.
+	commonFlags = []string{"env", "dir", "yes", "dry-run", "json"}
+)
+
+// flagRank orders the flags of a command: its own usual flags, then the common flags, the rare ones, and --help.
+func flagRank(f *pflag.Flag) int {
+	switch common := slices.Index(commonFlags, f.Name); {
+	case f.Name == "help":
+		return len(commonFlags) + 1
+	case common >= 0:
+		return common
+	case (f.Shorthand != "" && f.Name != "verbose") || slices.Contains(usualFlags, f.Name):
+		return -1
+	}
+
+	return len(commonFlags)
 }
 
 // valueNames replaces those type names of pflag that mean nothing to users.
