@@ -160,7 +160,7 @@ func (o options) run(cmd *cobra.Command, s cli.Streams, d reach.Deployed, a acti
 		return err
 	}
 
-	out := printer{streams: s.Cleaned(), selector: d.Selector(), plan: p, width: cli.TerminalWidth(s.Out)}
+	out := newPrinter(s, d.Selector(), p)
 	doc := document{Name: d.Name, Environment: d.Environment, Action: a, Services: []result{}, Affected: p.effects}
 	if o.dryRun {
 		return o.showPlan(s, out, doc)

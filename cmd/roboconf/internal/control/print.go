@@ -1,7 +1,9 @@
 package control
 
 import (
+	"cmp"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -41,6 +43,21 @@ type printer struct {
 	plan     plan
 	// width is that of the terminal, or 0.
 	width int
+	// ascii is set if the terminal cannot show other characters.
+	ascii bool
+}
+
+// asciiMarks replace the marks that are not ASCII.
+var asciiMarks = map[string]string{"✔": "+", "✘": "x"}
+
+func newPrinter(s cli.Streams, selector appdir.Selector, p plan) printer {
+	return printer{
+		streams:  s.Cleaned(),
+		selector: selector,
+		plan:     p,
+		width:    cli.TerminalWidth(s.Out),
+		ascii:    theme.Choose(os.Getenv, true).Glyphs().Started != theme.Unicode().Started,
+	}
 }
 
 // row prints a mark, the name of a service and a text. The names are aligned.
@@ -51,6 +68,10 @@ func (p printer) row(mark string, role theme.Role, name string, text i18n.Text) 
 	}
 	for _, e := range p.plan.effects {
 		longest = max(longest, cell.Width(e.Service))
+	}
+
+	if p.ascii {
+		mark = cmp.Or(asciiMarks[mark], mark)
 	}
 
 	padding := strings.Repeat(" ", longest-cell.Width(name))

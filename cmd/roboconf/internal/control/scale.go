@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/catalogue/edit"
+	"github.com/roboconf/workbench/catalogue/scaffold"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/names"
@@ -82,17 +83,6 @@ func (sc scaler) run(ctx context.Context, args []string) error {
 		return err
 	}
 
-	draft, err := edit.Open(sc.dir)
-	if err != nil {
-		return err
-	}
-
-	files := names.FromModel(draft.Model().App)
-	counts, err := parseCounts(files, args)
-	if err != nil {
-		return err
-	}
-
 	if sc.environment != "" {
 		if _, err := environment.Open(sc.dir, sc.environment); err != nil {
 			return err
@@ -100,6 +90,23 @@ func (sc scaler) run(ctx context.Context, args []string) error {
 	}
 
 	before, err := sc.readStatus(ctx)
+	if err != nil {
+		return err
+	}
+
+	if isListing := len(args) == 0 || args[0] == "show"; !isListing && len(before.Instances) > 0 {
+		if err := sc.refreshModel(ctx); err != nil {
+			return err
+		}
+	}
+
+	draft, err := edit.Open(sc.dir)
+	if err != nil {
+		return err
+	}
+
+	files := names.FromModel(draft.Model().App)
+	counts, err := parseCounts(files, args)
 	if err != nil {
 		return err
 	}
@@ -123,6 +130,23 @@ func (sc scaler) run(ctx context.Context, args []string) error {
 	}
 
 	return sc.scale(ctx, counts, change, before)
+}
+
+// refreshModel brings the changes of a Compose file or a Procfile into the model. It must come before the edit, because
+// a changed number in those files would otherwise override the one that the user asks for.
+func (sc scaler) refreshModel(ctx context.Context) error {
+	o := scaffold.RefreshOptions{Environment: sc.environment, DryRun: sc.dryRun}
+	refreshed, err := scaffold.Refresh(ctx, sc.dir, o)
+	if err != nil {
+		return err
+	}
+
+	if len(refreshed.Changed) > 0 {
+		sc.streams.Notify("The changes in %s are applied too.", api.Few(refreshed.Changed))
+	}
+
+	sc.warn(refreshed.Warnings)
+	return nil
 }
 
 // readStatus returns the status of the deployment, or the zero value if the application is not deployed there.
