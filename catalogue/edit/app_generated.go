@@ -2,12 +2,10 @@ package edit
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"io/fs"
 	"maps"
-	"os"
 	"path"
 	"slices"
 	"strings"
@@ -204,40 +202,4 @@ func (d *Draft) updateImages() error {
 	}
 
 	return nil
-}
-
-// Outdated checks whether the images that AddApp added to the model in dir still match their programs. It returns a
-// message for the first image that does not, with the command that fixes it, or "" if all match.
-func Outdated(ctx context.Context, dir string) i18n.Text {
-	files, _ := fs.Glob(os.DirFS(dir), GeneratedFile("*")) // the pattern is valid
-	if len(files) == 0 {
-		return ""
-	}
-
-	d, err := openReadOnly(dir)
-	if err != nil {
-		return "" // errors in the model are reported by roboconf check
-	}
-
-	for _, file := range files {
-		app := path.Base(path.Dir(file))
-		last, err := readGenerated(d.files, app)
-		var p *program
-		if err == nil {
-			p, err = d.readProgram(ctx, App{Name: app})
-		}
-
-		if err != nil {
-			return i18n.Textf("the files of %s cannot be read now (%v)", app, err)
-		}
-
-		p.generated.Bound = d.serviceVariableLines(app, p.generated)
-
-		if len(merge.Changed(d.generatedTexts(app, last), d.generatedTexts(app, p.generated))) > 0 {
-			return i18n.Textf("the model no longer matches the files of %s; "+
-				"update it with: roboconf add app %[1]s", app)
-		}
-	}
-
-	return ""
 }

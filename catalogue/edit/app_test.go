@@ -142,17 +142,34 @@ func TestAnImageFollowsItsProgramAndKeepsEdits(t *testing.T) {
 	p := withFlask(t, ".python-version", "3.12\n")
 	p.change(p.addApp(App{Needs: []catalogue.Ref{}}))
 	p.write(dockerfile, p.files()[dockerfile]+"LABEL own=1\n", webRecipe, p.files()[webRecipe]+"env.MODE = own\n")
-	if reason := Outdated(t.Context(), p.dir); reason != "" {
-		t.Errorf("after edits of the model: %s", reason)
+
+	isOutdated := func() bool {
+		d, err := Open(p.dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		changed, conflicts, err := d.RefreshApp(t.Context(), "Shop")
+		if err != nil || len(conflicts) > 0 {
+			t.Fatal(conflicts, err)
+		}
+
+		return changed
+	}
+	if isOutdated() {
+		t.Error("edits of the model make it outdated")
 	}
 
 	p.write(".python-version", "3.13\n", "Procfile", "web: gunicorn app:app\nrelease: python app.py\n")
-	p.contains(Outdated(t.Context(), p.dir).String(), "roboconf add app Shop")
+	if !isOutdated() {
+		t.Error("the changes of the program go unnoticed")
+	}
+
 	p.contains(p.change(p.addApp(App{})), "to add it: roboconf add postgresql --for Shop")
 	p.has(dockerfile, "python:3.13", "LABEL own=1")
 	p.has(webRecipe, "env.MODE = own", "!DATABASE_URL")
-	if reason := Outdated(t.Context(), p.dir); reason != "" {
-		t.Errorf("after the update: %s", reason)
+	if isOutdated() {
+		t.Error("it is outdated after the update")
 	}
 }
 

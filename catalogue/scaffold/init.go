@@ -4,17 +4,14 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/roboconf/workbench/catalogue"
 	"github.com/roboconf/workbench/catalogue/edit"
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/detect"
-	"github.com/roboconf/workbench/editor/merge"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
@@ -351,39 +348,4 @@ func writeOrRemove(file, text string) error {
 	}
 
 	return atomicfile.Write(file, []byte(text), 0o644)
-}
-
-// OutdatedReason returns the reason why a model that init wrote no longer matches its project. It returns "" if the
-// model still matches, or if init did not write it.
-func OutdatedReason(ctx context.Context, model string, env lookupEnvFunc) i18n.Text {
-	b, err := readBaseline(model)
-	root := workspace.RootOf(model)
-	if err != nil || root == "" {
-		return ""
-	}
-
-	listing, _ := compose.OwnListing(root, env) // the conversion reports a .env that cannot be read
-	b, err = b.withListing(root, listing)
-	generated := b.Files["Dockerfile"] != nil
-
-	// The model may have replaced the files from which it was converted.
-	if len(b.From)+len(b.listed) == 0 && !generated && compose.FindUsual(root) == "" {
-		return ""
-	}
-
-	var app *compose.Application
-	if err == nil {
-		app, err = b.convert(ctx, root, compose.Source{LookupEnv: env, Profiles: b.Profiles})
-	}
-
-	switch {
-	case err != nil:
-		return i18n.Textf("the files of the project changed, and cannot be converted now (%v)", err)
-	case maps.Equal(fileTexts(app), b.fileTexts()):
-		return ""
-	case app.Language != "": // the source code affects the model too
-		return i18n.Textf("the model no longer matches the files of the project, in %s",
-			strings.Join(merge.Changed(b.fileTexts(), fileTexts(app)), ", "))
-	}
-	return i18n.Textf("the model no longer matches %s", i18n.Join(" and ", i18n.RawAll(app.Sources)...))
 }

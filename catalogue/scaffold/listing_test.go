@@ -6,6 +6,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // composeProject returns a folder with several Compose files. An empty text in more removes a file.
@@ -120,7 +123,11 @@ func TestTheModelFollowsComposeFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	outdated := func(shell map[string]string) string {
-		return OutdatedReason(t.Context(), plan.Model, shellWith(shell)).String()
+		result, err := Refresh(t.Context(), plan.Model, RefreshOptions{LookupEnv: shellWith(shell), DryRun: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return i18n.Join(" ", append(result.Warnings, i18n.RawAll(result.Changed)...)...).String()
 	}
 
 	if reason := outdated(nil); reason != "" {
@@ -139,6 +146,9 @@ func TestTheModelFollowsComposeFile(t *testing.T) {
 
 	second := filepath.Join(root, "ops/dev.yaml")
 	if err := os.WriteFile(second, []byte("services:\n  new:\n    image: busybox\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Chtimes(second, time.Time{}, time.Now().Add(time.Hour)); err != nil {
 		t.Fatal(err)
 	}
 	if reason := outdated(nil); !strings.Contains(reason, "ops/dev.yaml") {

@@ -49,9 +49,6 @@ type Refreshed struct {
 	Changed []string
 	// Warnings must be shown to the user. There may be some even if the model has not changed.
 	Warnings []i18n.Text
-	// Outdated says why a model that another version of Roboconf wrote was left as it is, although it may lack changes
-	// of the project, and what to do. The model can still be applied. Outdated is usually empty.
-	Outdated i18n.Text
 }
 
 // ConflictError means that the user and the project have changed the same parts of a model.
@@ -136,6 +133,17 @@ func (r *refresh) warn(format i18n.Text, args ...any) {
 	r.result.Warnings = append(r.result.Warnings, i18n.Textf(format, args...))
 }
 
+// leaveOutdated handles a model that cannot be updated, but is valid as it is. The lab runs it with a warning. For an
+// environment it returns an error, because a deployment must not succeed without an edit that the user has made.
+func (r *refresh) leaveOutdated(reason i18n.Text) error {
+	if r.Environment != "" {
+		return i18n.Errorf("%s", reason)
+	}
+
+	r.warn("%s", reason)
+	return nil
+}
+
 // command returns a command line of roboconf that acts on the given folder from the current one.
 func command(name, dir string) string {
 	here, hereErr := os.Stat(".")
@@ -170,6 +178,9 @@ func (r *refresh) refreshApps(ctx context.Context, apps map[string]string) error
 		case changed:
 			r.result.Updated = true
 			edited := r.modifiedAfter(filepath.Join(r.model, edit.GeneratedFile(app)), edit.ProgramFiles(apps[app]))
+			if len(edited) == 0 { // its code has changed
+				edited = []string{app}
+			}
 			r.result.Changed = union(r.result.Changed, edited)
 		}
 	}

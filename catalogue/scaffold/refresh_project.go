@@ -23,8 +23,7 @@ func recipeFile(component string) string { return path.Join("graph", component, 
 func (r *refresh) refreshProject(ctx context.Context) error {
 	old, err := readBaseline(r.model)
 	if old.Format > baselineFormat {
-		r.result.Outdated = i18n.Textf("the model is not updated from your files: %s", err)
-		return nil
+		return r.leaveOutdated(i18n.Textf("the model is not updated from your files: %s", err))
 	}
 	if err != nil {
 		return err
@@ -50,9 +49,9 @@ func (r *refresh) refreshProject(ctx context.Context) error {
 	}
 
 	if old.Inputs == nil && !r.isPlainEdit(ctx, old, c) {
-		r.result.Outdated = i18n.Textf("the model differs from %s, but an older version of Roboconf wrote it, so it is "+
-			"not updated automatically; review and update it once with: %s", c.app.Sources[0], command("init", r.root))
-		return nil
+		return r.leaveOutdated(i18n.Textf("the model differs from %s, but an older version of Roboconf wrote it, "+
+			"so it is not updated automatically; review and update it once with: %s",
+			c.app.Sources[0], command("init", r.root)))
 	}
 
 	if err := r.checkSources(old, c.app); err != nil {

@@ -153,13 +153,13 @@ func (p project) wantQuiet(o RefreshOptions) {
 // wantOutdated checks that Refresh leaves the model as it is, and says why.
 func (p project) wantOutdated(reason string) {
 	p.Helper()
-	for _, o := range []RefreshOptions{forLab, forProd} {
-		result, err := p.refreshUnchanged(o)
-		if err != nil {
-			p.Fatal(err)
-		}
-		p.wantIn(result.Outdated, reason)
+	p.wantRefusal(forProd, reason)
+
+	result, err := p.refreshUnchanged(forLab)
+	if err != nil {
+		p.Fatal(err)
 	}
+	p.wantIn(result.Warnings, reason)
 }
 
 func (p project) wantRefusal(o RefreshOptions, parts ...string) error {

@@ -133,16 +133,10 @@ func TestDatabaseIsReplacedAndRenamed(t *testing.T) {
 	p.up()
 
 	p.write("compose.yaml", strings.Replace(ledger, "one", "two", 1))
-	if out, code := p.try("roboconf", "up", "--until", "started"); code != 1 ||
-		!strings.HasSuffix(out, "roboconf init\n") {
-		t.Errorf("before init, up exits with %d:\n%s", code, out)
-	}
-	p.run("roboconf", "init")
 	p.expect(p.up(), "replace /db: ", "4 of 4 started")
 	p.expect(p.get("/log"), "^start\nstart$")
 
 	p.write("compose.yaml", strings.ReplaceAll(ledger, "db", "database"))
-	p.run("roboconf", "init")
 	p.expect(p.up(), "1  remove /db: ", "4 of 4 started")
 	p.expect(p.get("/log"), "^start\nstart\nstart$")
 

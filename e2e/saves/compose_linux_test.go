@@ -5,6 +5,7 @@ package saves
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 
 	"github.com/roboconf/workbench/internal/testing/testenv"
@@ -46,5 +47,13 @@ func TestComposeProjectLosesNoRequestAndNoData(t *testing.T) {
 	watcher.after(func() { p.write("worker/task.js", "1") }, "not restarted, because start.sh")
 	if starts := p.read("worker/starts.log"); starts != "started\n" {
 		t.Errorf("the script has written %q", starts)
+	}
+
+	// A saved Compose file is applied without another init.
+	const variable = "    environment: {GREETING: ho}\n"
+	withVariable := strings.Replace(p.read("compose.yaml"), "  worker:", variable+"  worker:", 1)
+	watcher.after(func() { p.write("compose.yaml", withVariable) }, "saved compose.yaml: released")
+	if got := p.run("roboconf", "exec", "web", "--", "printenv", "GREETING"); !strings.Contains(got, "ho") {
+		t.Errorf("the variable is %q", got)
 	}
 }

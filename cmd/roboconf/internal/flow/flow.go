@@ -28,6 +28,8 @@ type Options struct {
 
 // New returns the workflow that applies the files of an application to the deployment d.
 func New(h *reach.Host, d reach.Deployed, o Options) *workflow.Workflow {
+	o.Source.Environment = d.Environment
+
 	images := imaging.Build{Host: h, To: d, Dir: d.Source, Environment: d.Environment, Choices: o.Choices}
 	p := &project{Source: o.Source, images: images, buildSlot: make(chan struct{}, 1), trust: o.Trust}
 
@@ -158,6 +160,7 @@ func (p *project) WatchSaves(ctx context.Context, report func(present.Save)) wor
 	b.Trust = p.trust
 
 	session := b.Watch(ctx, b.To.Client, report)
+	session.FollowSource(p.Source)
 	p.session.Store(session)
 
 	return session

@@ -14,7 +14,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/catalogue/edit"
 	"github.com/roboconf/workbench/catalogue/scaffold"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
@@ -255,7 +254,7 @@ func OfferInit(ctx context.Context, s cli.Streams, dir string) (string, error) {
 		}
 	}
 
-	missing := i18n.Errorf("this project has no model yet; create it from its %s with: %s", file, initCommandLine(dir))
+	missing := i18n.Errorf("%s", notInitialized(dir, file))
 
 	question := i18n.Textf("This project has no model yet. Create it in %s from %s",
 		filepath.Join(dir, workspace.ModelFolder), file)
@@ -291,40 +290,33 @@ func initCommandLine(root string) string {
 	return "roboconf init " + shellword.File(root)
 }
 
-// WarnIfOutdated prints a line if the files of a project no longer match its model. It returns that line, or "" if they
-// match.
-func WarnIfOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
+// WarnIfOutdated tells the user if a project has no model, or has changes that are not in its model yet. It writes
+// nothing.
+func WarnIfOutdated(ctx context.Context, s cli.Streams, model string) {
 	if file := FindModelSource(model); file != "" {
-		s.Notify("this project has no model yet; create it from its %s with: %s", file, initCommandLine(model))
+		s.Notify("%s", notInitialized(model, file))
+		return
 	}
-	return cmp.Or(warnIfInitOutdated(ctx, s, model), warnIfAppOutdated(ctx, s, model))
+
+	pending, err := scaffold.Refresh(ctx, model, scaffold.RefreshOptions{LookupEnv: os.LookupEnv, DryRun: true})
+	if err != nil {
+		s.Notify("the model cannot be updated from your files: %s", err)
+		return
+	}
+
+	if len(pending.Changed) > 0 {
+		s.Notify("the model does not have your changes to %s yet; the next roboconf up or deploy updates it",
+			strings.Join(pending.Changed, ", "))
+	}
+
+	for _, warning := range pending.Warnings {
+		s.Notify("%s", warning)
+	}
 }
 
-// warnIfInitOutdated implements WarnIfOutdated for the model that init wrote.
-func warnIfInitOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
-	line := scaffold.OutdatedReason(ctx, model, os.LookupEnv)
-	if line != "" {
-		line = i18n.Textf("%s; update the model with: %s", line, initCommandLine(workspace.RootOf(model)))
-		s.Notify("%s", line)
-	}
-	return line
-}
-
-// OfferUpdate is like WarnIfOutdated, but also asks whether to update the model. It returns the reason why the model is
-// still outdated, or "".
-func OfferUpdate(ctx context.Context, s cli.Streams, model string) (outdated i18n.Text, err error) {
-	added := warnIfAppOutdated(ctx, s, model)
-
-	outdated = warnIfInitOutdated(ctx, s, model)
-	if outdated == "" {
-		return added, nil
-	}
-
-	if done, err := askInit(ctx, s, workspace.RootOf(model), "Update it now"); err != nil || done {
-		return added, err
-	}
-
-	return outdated, nil
+// notInitialized returns the advice for a project that has the given file, but no model.
+func notInitialized(root, file string) i18n.Text {
+	return i18n.Textf("this project has no model yet; create it from its %s with: %s", file, initCommandLine(root))
 }
 
 // ForTerminal returns the functions with which the workbench runs init. offered is a project without a model that the
@@ -359,15 +351,6 @@ func ForTerminal(s cli.Streams, offered string) *tui.Projects {
 
 	lacks := func(dir string) bool { return FindModelSource(dir) != "" }
 	return &tui.Projects{Offered: offered, Plan: plan, LacksModel: lacks}
-}
-
-// warnIfAppOutdated implements WarnIfOutdated for the images that roboconf add app wrote.
-func warnIfAppOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
-	line := edit.Outdated(ctx, model)
-	if line != "" {
-		s.Notify("%s", line)
-	}
-	return line
 }
 
 // TranslateCreated translates a new application into the language of the user. err is the result of creating it, and is
