@@ -62,6 +62,8 @@ type baseline struct {
 
 	// listed holds the files that COMPOSE_FILE currently selects; see withListing.
 	listed []string
+	// onDetectionRead, if it is not nil, is called with each file that the detection of the program reads.
+	onDetectionRead func(name string)
 }
 
 // readBaseline reads the baseline file in the folder of a model, and parses the names of its services and its balancer.

@@ -76,7 +76,7 @@ func (b baseline) convert(ctx context.Context, root string, source compose.Sourc
 	choseComposeFile := len(b.From) > 0 && len(names) > 0 && !compose.IsDockerfile(names[0])
 	if b.Format != plainFormat && !choseComposeFile {
 		source.Describe = func(dockerfile string) (*compose.Program, error) {
-			return b.detectProgram(ctx, source, manifest, dockerfile)
+			return b.detectProgram(ctx, root, manifest, dockerfile)
 		}
 	}
 
@@ -90,10 +90,7 @@ func (b baseline) convert(ctx context.Context, root string, source compose.Sourc
 
 // detectProgram detects the program of a project. If the project has a Dockerfile, it only detects the services that
 // the program needs.
-func (b baseline) detectProgram(
-	ctx context.Context, source compose.Source, manifest, dockerfile string,
-) (*compose.Program, error) {
-	root := source.Root
+func (b baseline) detectProgram(ctx context.Context, root, manifest, dockerfile string) (*compose.Program, error) {
 	files, err := gitfiles.Files(ctx, root, workspace.ModelFolder)
 	if err != nil && dockerfile == "" { // the project's own Dockerfile has no such limits
 		return nil, err
@@ -117,9 +114,7 @@ func (b baseline) detectProgram(
 	choices.Debian = b.debianRelease()
 	choices.Volumes = b.volumeNames()
 	p := &compose.Program{Project: detect.NewProject(os.DirFS(root), names, choices), Dockerfile: dockerfile}
-	if source.OnRead != nil {
-		p.Project.OnRead = func(name string) { source.OnRead(filepath.Join(root, filepath.FromSlash(name))) }
-	}
+	p.Project.OnRead = b.onDetectionRead
 
 	if dockerfile != "" {
 		p.Description = detect.Services(all.Languages(), p.Project)

@@ -5,13 +5,13 @@ import (
 	"context"
 	"maps"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 
 	"github.com/roboconf/workbench/catalogue/edit"
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/model/packages"
 )
 
 // SourceFiles returns the sorted absolute paths of the files that describe the project of the model in modelDir, such
@@ -41,27 +41,22 @@ func SourceFiles(modelDir string) (files []string) {
 	return union(files)
 }
 
-// descriptionFiles returns the files that the conversion reads, without the code of the program.
-func (b baseline) descriptionFiles(root string) []string {
-	files := slices.DeleteFunc(b.readFiles(root), func(file string) bool {
-		name := filepath.Base(file)
-		isListed := func(listed string) bool { return path.Base(listed) == name }
-		return !compose.IsYAML(name) && !compose.IsDockerfile(name) && name != ".env" &&
-			!slices.ContainsFunc(slices.Concat(b.From, b.ShellFiles), isListed)
-	})
-	return append(files, edit.ProgramFiles(root)...)
-}
-
-// readFiles returns the files that the conversion of a project reads or looks for, even if it fails.
-func (b baseline) readFiles(root string) (files []string) {
+// descriptionFiles returns the files that the conversion of a project reads or looks for, even if it fails. It leaves
+// out those that only the detection of the program reads.
+func (b baseline) descriptionFiles(root string) (files []string) {
 	in := cmp.Or(b.Inputs, &inputs{})
 	if len(b.From) == 0 {
 		listing, _ := compose.ReadListing(root, nil) // an invalid .env selects nothing
 		b.listed = firstNonEmpty(b.ShellFiles, listing.Files, in.Listed)
 	}
 
-	for _, name := range slices.Concat(compose.UsualNames(), b.From, b.listed, in.Sources, []string{".env"}) {
+	chosen := slices.DeleteFunc(slices.Clone(b.From), isManifest)
+	for _, name := range slices.Concat(compose.UsualNames(), chosen, b.listed, []string{".env"}) {
 		files = append(files, filepath.Join(root, filepath.FromSlash(name)))
+	}
+
+	if b.hasGeneratedDockerfile() {
+		files = append(files, filepath.Join(root, packages.Procfile))
 	}
 
 	// Only the files matter here, and Refresh reports the error.
@@ -72,6 +67,13 @@ func (b baseline) readFiles(root string) (files []string) {
 	})
 
 	return files
+}
+
+// readFiles is like descriptionFiles, but includes the files that the detection of the program reads.
+func (b baseline) readFiles(root string) (files []string) {
+	b.onDetectionRead = func(name string) { files = append(files, filepath.Join(root, filepath.FromSlash(name))) }
+	descriptions := b.descriptionFiles(root)
+	return append(files, descriptions...)
 }
 
 func firstNonEmpty(lists ...[]string) []string {

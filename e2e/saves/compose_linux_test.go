@@ -52,7 +52,7 @@ func TestComposeProjectLosesNoRequestAndNoData(t *testing.T) {
 	// A saved Compose file is applied without another init.
 	const variable = "    environment: {GREETING: ho}\n"
 	withVariable := strings.Replace(p.read("compose.yaml"), "  worker:", variable+"  worker:", 1)
-	watcher.after(func() { p.write("compose.yaml", withVariable) }, "saved compose.yaml: released")
+	watcher.after(func() { p.write("compose.yaml", withVariable) }, `compose.yaml: released|v2 is running`)
 	if got := p.run("roboconf", "exec", "web", "--", "printenv", "GREETING"); !strings.Contains(got, "ho") {
 		t.Errorf("the variable is %q", got)
 	}

@@ -66,17 +66,18 @@ func (s *Session) checkSource(save present.Save) {
 	}
 }
 
-// withSourceFiles returns routes in which a change to one of the files needs a build. One route that says so is enough
-// for a round.
-func withSourceFiles(routes []*route.Route, files []string) []*route.Route {
-	if len(files) == 0 {
-		return routes
-	}
-	if len(routes) == 0 {
+// withSourceFiles returns routes in which a change to one of the files needs a build. It then restarts no program, even
+// if a container has mounted the file.
+func withSourceFiles(routes []*route.Route, files []string) (list []*route.Route) {
+	if len(routes) == 0 && len(files) > 0 {
 		return []*route.Route{{Files: files}}
 	}
 
-	first := *routes[0]
-	first.Files = slices.Concat(first.Files, files)
-	return append([]*route.Route{&first}, routes[1:]...)
+	for _, r := range routes {
+		with := *r
+		with.Files = slices.Concat(r.Files, files)
+		list = append(list, &with)
+	}
+
+	return list
 }

@@ -10,7 +10,9 @@ import (
 // source has a Compose file, and is outdated while the code says so.
 type source struct{ dir string }
 
-func (s source) Files() []string { return []string{filepath.Join(s.dir, "compose.yaml")} }
+func (s source) Files() []string {
+	return []string{filepath.Join(s.dir, "compose.yaml"), filepath.Join(s.dir, "mounted", "compose.yaml")}
+}
 
 func (s source) IsOutdated(context.Context) bool {
 	code, _ := os.ReadFile(filepath.Join(s.dir, "app.js"))
@@ -23,6 +25,18 @@ func TestSavedComposeFileIsNoMereRestart(t *testing.T) {
 
 	l.write("compose.yaml", "services:")
 	l.want("rebuild", "")
+}
+
+func TestMountedComposeFileRestartsNothing(t *testing.T) {
+	l := start(t)
+	l.FollowSource(source{l.dir})
+
+	l.write("mounted/compose.yaml", "services:")
+	l.want("rebuild", "")
+	l.build("1")
+
+	l.write("README.md", "1")
+	l.want("saved README.md: copied to web in 0.00 s", "")
 }
 
 func TestComposeFileIsFollowedWithoutImages(t *testing.T) {
