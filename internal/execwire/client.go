@@ -28,7 +28,7 @@ func (f *Failure) Words() i18n.Text { return i18n.FromError(f.Err) }
 // Session is the client's end of a helper that has accepted its request.
 type Session struct {
 	Sender
-	Info   Info // only set in the mode Describe
+	Info   Info // only set in the modes Describe and OneOff
 	frames *bufio.Reader
 	closed <-chan struct{}
 	// Close disconnects from the helper.

@@ -95,6 +95,8 @@ type Info struct {
 	URL string `json:"url,omitempty"`
 	// Network is the result of the function Network in the helper.
 	Network string `json:"network"`
+	// ReadOnly are the folders that a one-off container cannot write to, because a database server has its files there.
+	ReadOnly []string `json:"readOnly,omitempty"`
 }
 
 // Network returns a text that is equal for processes that share a loopback interface (random(4), namespaces(7)).

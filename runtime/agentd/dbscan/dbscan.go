@@ -27,10 +27,9 @@ const (
 const sqliteHeader = "SQLite format 3\x00"
 
 var (
-	// markerNames are names of files in the data folders of PostgreSQL, MySQL, MariaDB, MongoDB, Redis and LMDB.
-	markerNames = []string{
-		"PG_VERSION", "ibdata1", "aria_log_control", "WiredTiger",
-		"dump.rdb", "appendonly.aof", "appendonlydir", "data.mdb",
+	// serverMarkers are names of files in the data folders of PostgreSQL, MySQL, MariaDB, MongoDB and Redis.
+	serverMarkers = []string{
+		"PG_VERSION", "ibdata1", "aria_log_control", "WiredTiger", "dump.rdb", "appendonly.aof", "appendonlydir",
 	}
 	markerSuffixes = []string{".db", ".db3", ".sqlite", ".sqlite3", ".duckdb", ".bolt", ".leveldb"}
 )
@@ -124,9 +123,14 @@ func (s *search) visit(path string, entry fs.DirEntry) {
 	}
 }
 
+// BelongsToServer reports whether a file name marks the data of a database server. The other databases are libraries,
+// which lock their files so that several programs can use them.
+func BelongsToServer(name string) bool { return slices.Contains(serverMarkers, name) }
+
 func hasDatabaseName(name string) bool {
 	isLevelDB := strings.HasPrefix(name, "MANIFEST-0") // RocksDB has such a file too
-	if isLevelDB || slices.Contains(markerNames, name) {
+	isLMDB := name == "data.mdb"
+	if isLevelDB || isLMDB || BelongsToServer(name) {
 		return true
 	}
 

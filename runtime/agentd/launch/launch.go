@@ -68,6 +68,10 @@ const defaultConfigFile = "/etc/roboconf-agent/agent.properties"
 // Run runs the program until the context ends and the agent has drained (LC-105). It returns the exit code.
 func (p *Program) Run(ctx context.Context) int {
 	if q, found := execwire.ParseRequest(p.Args); found {
+		if q.Mode == execwire.OneOff && pid1.Wanted() {
+			return pid1.RunOnce()
+		}
+
 		session.Main(ctx, q)
 		return Fine
 	}

@@ -165,3 +165,25 @@ func stopOthers(signals <-chan os.Signal) {
 		}
 	}
 }
+
+// RunOnce runs this program again with the same streams, and returns its exit code. It is the first process of a
+// one-off container, which ends with that program.
+func RunOnce() int {
+	signals := make(chan os.Signal, 16)
+	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGCHLD)
+
+	self, err := os.Executable()
+	child := 0
+	if err == nil {
+		child, err = syscall.ForkExec(self, os.Args, &syscall.ProcAttr{Env: agentEnviron(), Files: []uintptr{0, 1, 2}})
+	}
+
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "roboconf-agent: start the command:", err)
+		return 1
+	}
+
+	code, _ := waitForAgent(child, signals)
+
+	return code
+}

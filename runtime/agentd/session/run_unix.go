@@ -67,7 +67,7 @@ func (h *helper) runCommand(
 	}
 
 	closeAll(theirs)
-	_ = h.Send(execwire.Ready, nil) // without a client, ctx ends
+	_ = h.Send(execwire.Ready, h.info) // without a client, ctx ends
 
 	go func() {
 		if h.copyInput(ctx, ours[0]) == nil && size == "" {
@@ -105,6 +105,8 @@ func (h *helper) superviseCommand(ctx context.Context, cmd *exec.Cmd, terminal *
 			resize(terminal, size)
 		case <-h.interrupts:
 			send(syscall.SIGINT)
+		case <-h.terminates:
+			send(syscall.SIGTERM)
 		case <-gone:
 			gone = nil
 			late = time.After(hangUpTime)

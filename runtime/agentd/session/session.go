@@ -39,23 +39,36 @@ type helper struct {
 	input      chan []byte // closed at the end of the input
 	sizes      chan string // holds the latest size of the terminal
 	interrupts chan struct{}
+	terminates chan struct{}
+	info       []byte // the payload of the Ready frame of a command
 }
 
 // Serve answers a request, with the socket of the agent in dir.
 func Serve(ctx context.Context, dir string, q execwire.Request, in io.Reader, out io.Writer) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	switch q.Mode {
+	case execwire.Multiplex:
+		execwire.ServeMux(ctx, in, out, func(q execwire.Request, c io.ReadWriter) { Serve(ctx, dir, q, c, c) })
+	case execwire.OneOff:
+		serveOneOff(ctx, q.Args, in, out)
+	default:
+		serve(ctx, in, out, func(ctx context.Context, h *helper) (int, error) { return h.serveRequest(ctx, dir, q) })
+	}
+}
+
+// serve exchanges frames with a client while work runs, and finally sends the result of work.
+func serve(ctx context.Context, in io.Reader, out io.Writer, work func(context.Context, *helper) (int, error)) {
 	ctx, disconnect := context.WithCancel(ctx)
 	defer disconnect()
-
-	if q.Mode == execwire.Multiplex {
-		execwire.ServeMux(ctx, in, out, func(q execwire.Request, c io.ReadWriter) { Serve(ctx, dir, q, c, c) })
-		return
-	}
 
 	h := &helper{
 		Sender:     execwire.Sender{To: out},
 		input:      make(chan []byte, execwire.Window),
 		sizes:      make(chan string, 1),
 		interrupts: make(chan struct{}, 1),
+		terminates: make(chan struct{}, 1),
 	}
 
 	go func() {
@@ -67,7 +80,7 @@ func Serve(ctx context.Context, dir string, q execwire.Request, in io.Reader, ou
 	go func() {
 		defer close(done)
 		_, _ = io.WriteString(out, execwire.Greeting) // receiveFrames notices a client that is gone
-		code, err := h.serveRequest(ctx, dir, q)
+		code, err := work(ctx, h)
 		_ = h.Send(execwire.Exit, append([]byte{byte(code)}, i18n.FromError(err).Pack()...))
 	}()
 
@@ -86,6 +99,9 @@ func Serve(ctx context.Context, dir string, q execwire.Request, in io.Reader, ou
 func (h *helper) serveRequest(ctx context.Context, dir string, q execwire.Request) (code int, err error) {
 	if q.Mode == execwire.Flush {
 		return 0, h.flushRedis(ctx, dir, q.Args)
+	}
+	if q.Mode == execwire.Export {
+		return h.exportContext(dir, q.Path)
 	}
 
 	instance, err := queryAgent(dir, q.Path)
@@ -126,6 +142,8 @@ func (h *helper) receiveFrames(in io.Reader) {
 			sendLatest(h.sizes, string(payload))
 		case kind == execwire.Interrupt:
 			sendLatest(h.interrupts, struct{}{})
+		case kind == execwire.Terminate:
+			sendLatest(h.terminates, struct{}{})
 		}
 	}
 }

@@ -30,6 +30,28 @@ type lookupResponse struct {
 	Instance service.ExecContext
 	Env      [][]byte
 	Problem  []byte
+	Hostname string // of the machine
+}
+
+// newLookupResponse returns the response for the result of a Lookup.
+func newLookupResponse(instance service.ExecContext, err error) lookupResponse {
+	a := lookupResponse{Instance: instance, Problem: []byte(i18n.FromError(err).Pack())}
+	a.Hostname, _ = os.Hostname() // Without it, a one-off command keeps the variable HOSTNAME of the service.
+	for _, v := range instance.Env {
+		a.Env = append(a.Env, []byte(v))
+	}
+
+	return a
+}
+
+// execContext returns the context that the response describes.
+func (a lookupResponse) execContext() service.ExecContext {
+	instance := a.Instance
+	for _, v := range a.Env {
+		instance.Env = append(instance.Env, string(v))
+	}
+
+	return instance
 }
 
 // Listen opens the socket at which helpers query the agent that uses agentDir, and creates a link to this program. Only
@@ -80,13 +102,7 @@ func serveLookup(ctx context.Context, conn net.Conn, lookup Lookup) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout/2)
 	defer cancel()
 
-	instance, err := lookup(ctx, path)
-	a := lookupResponse{Instance: instance, Problem: []byte(i18n.FromError(err).Pack())}
-	for _, v := range instance.Env {
-		a.Env = append(a.Env, []byte(v))
-	}
-
-	_ = json.NewEncoder(conn).Encode(a) // the helper may be gone
+	_ = json.NewEncoder(conn).Encode(newLookupResponse(lookup(ctx, path))) // the helper may be gone
 }
 
 // queryAgent asks the agent whose socket is in a folder for the context of an instance.
@@ -106,11 +122,7 @@ func queryAgent(dir, path string) (service.ExecContext, error) {
 		return a.Instance, i18n.Errorf("%s", i18n.Unpack(string(a.Problem)))
 	}
 
-	for _, v := range a.Env {
-		a.Instance.Env = append(a.Instance.Env, string(v))
-	}
-
-	return a.Instance, nil
+	return a.execContext(), nil
 }
 
 // openSocket calls open, which listens or dials, with the address of the socket in dir. It reaches a deep folder

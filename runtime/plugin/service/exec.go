@@ -24,6 +24,10 @@ type ExecContext struct {
 	Recipe        string           // the folder of the recipe
 	Setup, Client string           // the values of the keys exec.setup and exec.client
 
+	// Files and Localhost are those of an image, see program.Program. A one-off container needs its own.
+	Files     []program.File
+	Localhost map[uint16]string
+
 	Address string // the address of the machine
 	Port    uint16 // 0 if none is known
 	URL     string
@@ -89,10 +93,20 @@ func (i *image) completeExecContext(execCtx *ExecContext) error {
 		execCtx.Port = i.Ports[0]
 	}
 
+	execCtx.Files = slices.Clone(i.Files)
+	execCtx.Localhost = i.Localhost
+
 	i.Files = slices.DeleteFunc(i.Files, func(f program.File) bool {
 		_, err := os.Stat(f.Path)
 		return err == nil
 	})
 
 	return errors.Join(os.MkdirAll(execCtx.Dir, 0o755), i.writeFiles())
+}
+
+// CreateFiles creates the working folder and the files of an image, in a container that has no agent.
+func (c ExecContext) CreateFiles() error {
+	i := image{Program: program.Program{Files: c.Files}}
+
+	return errors.Join(os.MkdirAll(c.Dir, 0o755), i.writeFiles())
 }
