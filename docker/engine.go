@@ -31,7 +31,7 @@ const (
 	LabelApp        = "rbc.app"
 	LabelScope      = "rbc.scope"
 	LabelGen        = "rbc.gen"
-	// LabelRole is "broker", "machine" or "workshop" for a container, and "base" or "machine" for an image.
+	// LabelRole is "broker", "machine", "one-off" or "workshop" for a container, and "base" or "machine" for an image.
 	LabelRole     = "rbc.role"
 	LabelPackages = "rbc.packages" // the packages that were requested for an image
 )

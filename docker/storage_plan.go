@@ -134,7 +134,7 @@ func newInventory(machine target.Key, owner Owner, volumes []volume.Volume, cont
 	for _, c := range containers {
 		// Helper containers, such as the containers of a backup, do not count.
 		isHelper := c.Labels[LabelRole] == "workshop" || c.Labels[LabelRole] == roleCopy
-		if c.Labels[LabelDomain] != machine.Domain && !isHelper {
+		if c.Labels[LabelDomain] != machine.Domain && !isHelper && !isOneOffOf(c, machine.Domain) {
 			inv.containers = append(inv.containers, c)
 		}
 	}

@@ -45,6 +45,8 @@ func checkQuery(q api.PlanQuery, environment string) error {
 		return api.ErrBadRequest.Errorf("live reload has its own order: leave out atOnce")
 	case q.Live && environment != "":
 		return api.ErrRefused.Errorf("saved files are never applied to the environment %s; push them", environment)
+	case q.ForOneOff && len(q.Services) != 1:
+		return api.ErrBadRequest.Errorf("a one-off command needs exactly one service")
 	case len(q.Services) > 0 && q.Back:
 		return api.ErrBadRequest.Errorf("a rollback applies to a whole release, so it takes no services")
 	case len(q.Services) > 0 && environment != "":
@@ -66,6 +68,8 @@ func planOptionsOf(q api.PlanQuery) release.Wanted {
 		FreePorts:  q.FreePorts,
 		NoRollback: q.NoRollback,
 		Services:   q.Services,
+		NoDeps:     q.NoDeps,
+		ForOneOff:  q.ForOneOff,
 	}
 }
 

@@ -35,7 +35,14 @@ func runShell(ctx context.Context, f deployment.Handle, q api.ShellRequest, send
 	t.Out = writerFunc(func(p []byte) error { return output(api.ShellOutput{Stdout: p}) })
 	t.Err = writerFunc(func(p []byte) error { return output(api.ShellOutput{Stderr: p}) })
 
-	exit, err := deployment.Shell(ctx, f, q.Path, t, q.Command...)
+	var exit int
+	var err error
+	if q.OneOff { // The exit code of the command is part of the output.
+		err = deployment.RunOneOff(ctx, f, q.Path, t, q.Command...)
+	} else {
+		exit, err = deployment.Shell(ctx, f, q.Path, t, q.Command...)
+	}
+
 	if err != nil {
 		return err
 	}

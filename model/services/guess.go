@@ -42,8 +42,8 @@ var knownServers = []struct {
 	{Database, regexp.MustCompile(`[a-z](Db|DB|Database)\d*$`)},
 }
 
-// kindOf recognises a server by its image, or else by the name of its component.
-func kindOf(component, image string) Kind {
+// KindOf recognises a server by its image, or else by the name of its component.
+func KindOf(component, image string) Kind {
 	image = path.Base(image)
 	for _, name := range []string{image[:strings.IndexAny(image+":", ":@")], component} {
 		for _, s := range knownServers {
@@ -62,7 +62,7 @@ func (m *Map) classifyServices(app *model.Application) {
 	for k := range m.Services {
 		s := &m.Services[k]
 		if c := app.Graph.Component(s.Component); c != nil && !s.Job {
-			s.Kind = kindOf(s.Component, app.Traits[s.Component].Image)
+			s.Kind = KindOf(s.Component, app.Traits[s.Component].Image)
 			s.Listens = s.Kind != "" || slices.ContainsFunc(app.Graph.Exports(c), isPort)
 		}
 	}

@@ -25,9 +25,22 @@ func (m *Map) WithNeeds(names ...string) []string {
 		m.addWithImports(needed, name, false)
 	}
 
-	var list []string
+	return m.namesIn(needed)
+}
+
+// Imported returns the names of the other services that a service imports from, directly or indirectly.
+func (m *Map) Imported(name string) []string {
+	imported := map[string]bool{}
+	m.addWithImports(imported, name, true)
+	delete(imported, name)
+
+	return m.namesIn(imported)
+}
+
+// namesIn returns the names in a set, in the order in which their services are declared.
+func (m *Map) namesIn(set map[string]bool) (list []string) {
 	for _, s := range m.Services {
-		if needed[s.Name] {
+		if set[s.Name] {
 			list = append(list, s.Name)
 		}
 	}

@@ -112,7 +112,7 @@ func (f storeFinder) isStore(component string) bool {
 
 	g := f.app.Graph
 	c := g.Component(component)
-	kind := kindOf(component, f.app.Traits[component].Image)
+	kind := KindOf(component, f.app.Traits[component].Image)
 	exportsFolder := slices.ContainsFunc(g.Exports(c), func(v model.Variable) bool {
 		return v.Name == component+".folder" && strings.HasPrefix(v.Value.Text, "/") // as the packages of servers do
 	})

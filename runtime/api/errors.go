@@ -164,6 +164,10 @@ func ArgText(err error, name string) i18n.Text {
 // made.
 const ArgUnbuilt = "unbuilt"
 
+// ArgUseExec is an argument of ErrRefused. It means that a service cannot have a one-off container, but that a command
+// can run in the service itself.
+const ArgUseExec = "useExec"
+
 // ArgInstalls is an argument of ErrRestart. It means that the manager's host is only created once the plan is approved,
 // so the plan does not know which secrets and permissions that host has.
 const ArgInstalls = "installs"

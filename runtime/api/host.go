@@ -79,7 +79,13 @@ type ShellRequest struct {
 	TerminalSize
 	Path    string   `json:"path"`              // the path of an instance on the machine
 	Command []string `json:"command,omitempty"` // the program and its arguments; the shell of the machine if missing
+	// OneOff runs the command in a temporary copy of the container of the instance. Input and output then carry the
+	// protocol of roboconf run.
+	OneOff bool `json:"oneOff,omitempty"`
 }
+
+// OneOffVersion is the first Version that supports ShellRequest.OneOff.
+const OneOffVersion = 12
 
 // ShellInput is a part of the body of a ShellRequest. Only one of its fields is set.
 type ShellInput struct {

@@ -28,6 +28,11 @@ type PlanQuery struct {
 	// Services limits the plan to these services and to what they need. The other services are neither started nor
 	// updated nor stopped. Environments refuse such plans.
 	Services []string `json:"services,omitempty"`
+	// NoDeps leaves out what the services need.
+	NoDeps bool `json:"noDeps,omitempty"`
+	// ForOneOff prepares a one-off command of the only service in Services. The plan adds one replica of it without
+	// starting it, even if the files have none. It creates the missing services that it needs, and changes no others.
+	ForOneOff bool `json:"forOneOff,omitempty"`
 	// Files is the digest of an Upload to use instead of the application's folder. A gateway uses the last upload of
 	// its client.
 	Files      string `json:"files,omitempty"`

@@ -38,6 +38,10 @@ func (p *planner) selectServices(
 		return t, selection{}, nil
 	}
 
+	if files.ForOneOff {
+		t = t.WithInstanceOf(files.Services[0])
+	}
+
 	whole := asDeployed(t, app)
 	inFiles := services.Of(t.App)
 	running := &services.Map{}
@@ -46,16 +50,23 @@ func (p *planner) selectServices(
 	}
 
 	var s selection
-	var wanted []*model.Instance
+	var err error
+	if s.Services, err = resolveServices(inFiles, files.Services); err != nil {
+		return nil, s, err
+	}
+
+	var wanted, standby []*model.Instance
 	switch {
+	case files.ForOneOff:
+		wanted, standby = machinesForOneOff(t.App.Instances, inFiles, running, s.Services[0], files.NoDeps)
+		s.Untouched = otherMachines(app, nil, nil)
+
 	case len(files.Services) > 0:
-		var err error
-		s.Services, err = resolveServices(inFiles, files.Services)
-		if err != nil {
-			return nil, s, err
+		needed := s.Services
+		if !files.NoDeps {
+			needed = inFiles.WithNeeds(s.Services...)
 		}
 
-		needed := inFiles.WithNeeds(s.Services...)
 		wanted = machinesWith(t.App.Instances, inFiles, needed)
 		s.Untouched = otherMachines(app, wanted, machinesWith(app.Instances, running, needed))
 
@@ -67,7 +78,8 @@ func (p *planner) selectServices(
 		}
 
 	case files.Live:
-		wanted = withoutServices(t.App.Instances, inFiles, current.Omitted)
+		exists := func(name string) bool { return running.Named(name) != nil } // A one-off command may have needed it.
+		wanted = withoutServices(t.App.Instances, inFiles, slices.DeleteFunc(slices.Clone(current.Omitted), exists))
 
 	default:
 		return t, selection{}, nil
@@ -83,11 +95,35 @@ func (p *planner) selectServices(
 		return nil, s, err
 	}
 
-	partial := withInstances(t, s.withUntouched(wanted, app))
-	s.Omitted = omittedServices(inFiles, running, partial.App.Instances)
+	planned := s.withUntouched(wanted, app)
+	s.Omitted = omittedServices(inFiles, running, planned)
 	s.classifyUntouched(app, whole.App.Instances, replaced)
 
-	return partial, s, nil
+	for _, root := range standby {
+		if model.Find(planned, rootPath(root)) == nil {
+			planned = append(planned, root)
+			s.Untouched = append(s.Untouched, rootPath(root))
+		}
+	}
+
+	return withInstances(t, planned), s, nil
+}
+
+// machinesForOneOff returns the machines to create for a one-off command of a service: those of the missing services
+// that it needs, and one machine of its own that is not started.
+func machinesForOneOff(
+	roots []*model.Instance, inFiles, running *services.Map, name string, noDeps bool,
+) (needed, standby []*model.Instance) {
+	exists := func(name string) bool { return running.Named(name) != nil }
+	if !noDeps {
+		needed = machinesWith(roots, inFiles, slices.DeleteFunc(inFiles.Imported(name), exists))
+	}
+
+	if !exists(name) {
+		standby = machinesWith(roots, inFiles, []string{name})[:1]
+	}
+
+	return needed, standby
 }
 
 // resolveServices returns the sorted names of the services that a user has typed. The name of a component or the path

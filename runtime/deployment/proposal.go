@@ -134,6 +134,7 @@ func (p *proposal) isCurrent(inputs [sha256.Size]byte) bool {
 func (p *planner) inputsDigest(t *template.Template, app api.App, files release.Choice) [sha256.Size]byte {
 	flags := []bool{
 		files.Restart, files.AtOnce, files.Back, files.Live, files.FreePorts, files.NoRollback, p.unadmitted, p.pushing,
+		files.NoDeps, files.ForOneOff,
 	}
 	return sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %d %t %q %q %q %q %q", files.Content, files.Dir, files.Release,
 		app.Name, app.Version, flags, p.digestContext(t.Targets), p.settingsFingerprint(),

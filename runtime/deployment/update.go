@@ -173,6 +173,10 @@ func (s *Running) approvedPlan(ctx context.Context, w release.Wanted, agree func
 // number of the release, or 0 if there is nothing to do.
 func (s *Running) planAndBegin(ctx context.Context, w release.Wanted, agree func(Plan) error) (number int, err error) {
 	c, err := s.approvedPlan(ctx, w, agree)
+	if err == nil && w.ForOneOff {
+		return 0, s.beginForOneOff(ctx, c)
+	}
+
 	if err == nil && w.BringsSettings() {
 		err = s.savePushedSettings(ctx)
 	}

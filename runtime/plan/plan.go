@@ -64,7 +64,7 @@ type Want struct {
 	FixedHosts bool
 	// Replace has, by path, the machines that differ from the files in settings that only a new machine can get.
 	Replace map[string]Replacement
-	// Untouched lists the paths of the machines on which nothing is started, restarted or upgraded.
+	// Untouched lists the paths of the machines on which nothing is started, restarted or upgraded. They may be new.
 	Untouched []string
 	// Overlap says, by path, which machines of images get a temporary replica first.
 	Overlap map[string]Overlap

@@ -408,7 +408,7 @@ func (p *planner) addAndStart(add addition) {
 	}, after...)
 
 	g := p.want.App.Graph
-	mayStart := p.want.Start && (add.parent == "" || p.hasDeployedMachine(add.parent))
+	mayStart := p.want.Start && !p.isUntouched(add.path()) && (add.parent == "" || p.hasDeployedMachine(add.parent))
 
 	switch {
 	case add.isReplacement && p.startFailed[add.path()]:

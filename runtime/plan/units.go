@@ -322,7 +322,7 @@ func (f unitFinder) placeAddition(add addition, removals []*unit) bool {
 	u := cmp.Or(f.unitAt[add.path()], f.unitAt[add.parent])
 	replacesStarted := add.isReplacement && add.previousState == lifecycle.DeployedStarted
 	getsMachine := add.parent == "" || f.want.Resume || f.hasDeployedMachine(add.parent)
-	isStarted := replacesStarted || (f.want.Start && getsMachine)
+	isStarted := replacesStarted || (f.want.Start && getsMachine && !f.isUntouched(add.path()))
 	if u == nil && !isStarted {
 		return false
 	}

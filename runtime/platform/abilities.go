@@ -144,6 +144,14 @@ type LogReader interface {
 	FollowLog(ctx context.Context, app string, machine manager.Status, take func(...api.AgentLine))
 }
 
+// OneOffRunner is a Provider that can run a command in a temporary copy of a machine.
+type OneOffRunner interface {
+	// RunOneOff runs the command, and removes the copy. The streams of t carry the protocol of package execwire.
+	RunOneOff(ctx context.Context, m Machine, t Terminal, q target.OneOff) error
+	// RemoveOneOffs removes the copies that still exist, of all applications if app is empty.
+	RemoveOneOffs(ctx context.Context, app string) error
+}
+
 // VolumeStore is a Provider whose volumes users list and remove by name.
 type VolumeStore interface {
 	// Volumes returns the volumes of a deployment, or of all deployments if domain is empty.

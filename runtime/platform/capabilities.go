@@ -30,6 +30,7 @@ type Capabilities struct {
 	Claimer           Claimer
 	Sweeper           Sweeper
 	ApplicationFinder ApplicationFinder
+	OneOffRunner      OneOffRunner
 
 	// Data.
 	VolumeStore    VolumeStore
@@ -78,6 +79,7 @@ func CapabilitiesOf(provider Provider) Capabilities {
 	c.Claimer, _ = provider.(Claimer)
 	c.Sweeper, _ = provider.(Sweeper)
 	c.ApplicationFinder, _ = provider.(ApplicationFinder)
+	c.OneOffRunner, _ = provider.(OneOffRunner)
 
 	c.VolumeStore, _ = provider.(VolumeStore)
 	c.VolumeSearcher, _ = provider.(VolumeSearcher)

@@ -28,6 +28,8 @@ type Wanted struct {
 	Deployed bool
 	// Services are the names of the only services to deploy, with what they need. If it is empty, all are deployed.
 	Services []string
+	// NoDeps and ForOneOff are described in api.PlanQuery.
+	NoDeps, ForOneOff bool
 
 	undoes int // see Release.Undoes
 }
@@ -89,7 +91,7 @@ func (p *Choice) Compare(t *template.Template, app api.App) {
 	rollout := app.Rollout
 	p.Content = contentDigest(t)
 	p.Same = p.Content == current.Content || (p.Target != nil && p.Target.hasSameFiles(current))
-	if !p.Same || !rollout.Open() || rollout.Release != current.Number {
+	if !p.Same || p.ForOneOff || !rollout.Open() || rollout.Release != current.Number {
 		return
 	}
 

@@ -97,7 +97,12 @@ func (p Partial) unsettledCause(st manager.Status) barrier.Cause {
 
 // addTo adds to a status the services that have not been created, and marks the instances that are behind the files.
 func (p Partial) addTo(st *api.Status) {
-	st.Omitted = p.Omitted
+	for _, name := range p.Omitted { // A one-off command may have needed some of them since.
+		if !slices.ContainsFunc(st.Instances, func(i api.Instance) bool { return i.ServiceName == name }) {
+			st.Omitted = append(st.Omitted, name)
+		}
+	}
+
 	for n, i := range st.Instances {
 		if !i.Machine && i.Upgrade == "" && isOnAny(i.Path, p.Behind) {
 			st.Instances[n].Upgrade = message.Redeploy.String()

@@ -16,7 +16,7 @@ import (
 
 // isFullyDeployed reports whether the application has settled, and every instance runs the release.
 func (r Release) isFullyDeployed(app api.App) bool {
-	if len(app.OutdatedContainers) > 0 || len(r.Partial.Behind) > 0 {
+	if len(app.OutdatedContainers) > 0 || len(r.Partial.Behind)+len(r.Partial.Idle) > 0 {
 		return false
 	}
 
@@ -83,6 +83,8 @@ func (r Release) evaluateResult(app api.App, stuck bool) (result api.Result, rea
 		if r.Result != api.ReleaseFailed { // The reason of a stalled rollout may change all the time.
 			return api.ReleaseFailed, rollout.ReasonText
 		}
+	case rollout.Open() && rollout.Release == 0 && r.Result != api.ReleasePending:
+		// The rollout brings no release, so it says nothing about this one.
 	case rollout.Open():
 		return api.ReleasePending, ""
 	case r.isFullyDeployed(app):

@@ -106,6 +106,11 @@ func (r Remains) EndMachines(ctx context.Context, application string, progress f
 	}
 
 	work.Wait()
+
+	if runner := platform.CapabilitiesOf(provider).OneOffRunner; runner != nil && failed == nil {
+		return runner.RemoveOneOffs(ctx, application)
+	}
+
 	return failed
 }
 

@@ -198,3 +198,44 @@ func TestUpOfAnUnknownServiceListsTheServices(t *testing.T) {
 		l.wantValues("", "")
 	})
 }
+
+func TestNoDepsLeavesOutWhatAServiceNeeds(t *testing.T) {
+	runInLab(t, func(l *lab) {
+		l.Must(l.upOnly())
+		l.setShared("1")
+		l.breakJob()
+		l.build()
+
+		l.Must(l.deploy(release.Wanted{Services: []string{sequence.Web}, NoDeps: true}, 0))
+		l.wantValues("1-0", "0")
+	})
+}
+
+func TestPlanForOneOffStartsOnlyTheMissingDependencies(t *testing.T) {
+	runInLab(t, func(l *lab) {
+		l.Must(l.upOnly(sequence.Worker))
+		l.setShared("1")
+		l.build()
+
+		err := l.deploy(release.Wanted{Services: []string{sequence.Web}, ForOneOff: true}, 0)
+		if !errors.Is(err, api.ErrStuck) {
+			l.t.Fatalf("waiting for a service that is not started: %v", err)
+		}
+
+		l.wantValues("", "0")
+
+		web, exists := l.Present().Status("/web/web")
+		job, _ := l.Present().Status("/migrate/migrate")
+		if !exists || web.State != lifecycle.NotDeployed || job.State != lifecycle.DeployedStarted {
+			l.t.Fatalf("web exists: %t, and is %s; the job is %s", exists, web.State, job.State)
+		}
+
+		releases, err := l.ReleaseStore().List(l.Present())
+		if err != nil || len(releases) != 1 || releases[0].Result != api.ReleaseGood {
+			l.t.Fatalf("the releases are %+v, %v", releases, err)
+		}
+
+		l.Must(l.upOnly())
+		l.wantValues("1-0", "1")
+	})
+}
