@@ -89,6 +89,8 @@ func (b *bed) secondApplication() {
 	b.addProd(blog, "blog.test")
 	b.underLoad(func() { blog.run("roboconf", "push", prod, "--yes") })
 	b.expect(b.curl("blog.test"), "^blog\n")
+	oneOff := b.run("roboconf", "run", "-e", "prod", "web", "sh", "-c", "echo $DATABASE_URL")
+	b.expect(oneOff, `(?m)^postgresql://\w+:[^@$]+@`)
 	b.expect(b.on(b.other, fmt.Sprintf(scan, b.server)), "^22 80 443 $")
 
 	const address = `docker inspect -f '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' $(docker ps -qf name=postgresql)`

@@ -141,7 +141,13 @@ func runInInstance(
 	defer session.Close()
 
 	onStarted(session)
-	return attachStreams(ctx, s, size.Width > 0, func(ctx context.Context, t client.Streams) (int, error) {
+
+	return attachSession(ctx, s, session, size.Width > 0)
+}
+
+// attachSession connects the user's streams to the command of a session, until the command exits.
+func attachSession(ctx context.Context, s cli.Streams, session *execwire.Session, hasTerminal bool) error {
+	return attachStreams(ctx, s, hasTerminal, func(ctx context.Context, t client.Streams) (int, error) {
 		go func() {
 			for {
 				select {

@@ -13,10 +13,13 @@ import (
 // flagsAfterProgram are the flags of exec and shell that have always been accepted after the name of the program.
 var flagsAfterProgram = []string{"--at", "--to", "--site", "--lang"}
 
-// SeparateProgram prepares a command line of exec or shell for cobra, and returns any other unchanged. It inserts "--"
-// before the first flag that belongs to the program, as in "exec web ls -l".
+// SeparateProgram prepares a command line of exec, shell or run for cobra, and returns any other unchanged. It inserts
+// "--" before the first flag that belongs to the program, as in "exec web ls -l".
 func SeparateProgram(root *cobra.Command, args []string) []string {
 	cmd, _, err := root.Find(args)
+	if err == nil && cmd.Parent() == root && cmd.Name() == "run" {
+		return separateRunCommand(cmd, args)
+	}
 	if err != nil || cmd.Parent() != root || (cmd.Name() != "exec" && cmd.Name() != "shell") {
 		return args
 	}
