@@ -130,7 +130,7 @@ func (a *amazon) pushKilled(t *testing.T) {
 	clitest.Write(t, filepath.Join(a.machines, "boot"), "")
 
 	said, err := push.result(t)
-	if err != nil || !strings.Contains(said, "starting it again") || !strings.Contains(said, "4 of 4 started") {
+	if err != nil || !strings.Contains(said, "is being restarted") || !strings.Contains(said, "4 of 4 started") {
 		t.Fatalf("%v\n%s", err, said)
 	}
 }

@@ -251,6 +251,8 @@ func (sc scaler) deploy(ctx context.Context, counts []count, change *edit.Change
 	}
 
 	request := up.Request{Dir: sc.dir, Environment: sc.environment, Yes: sc.yes, Format: sc.format}
+	request.Confirm = sc.cmd.Flag("confirm").Value.String()
+
 	err := up.Apply(ctx, sc.streams, sc.host, request)
 	if err == nil || len(change.Files) == 0 {
 		return err

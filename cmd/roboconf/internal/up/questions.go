@@ -24,7 +24,7 @@ type questions struct{ *runner }
 // Approve asks whether to apply a plan, unless a flag has approved it. It returns cli.ErrRefused if the user declines.
 func (q questions) Approve(ctx context.Context, p workflow.Proposal) (workflow.Approval, error) {
 	if !q.consent.ask {
-		return workflow.Approval{}, nil
+		return workflow.Approval{Confirmed: q.consent.confirmed}, nil
 	}
 
 	in, isFile := q.streams.In.(*os.File)

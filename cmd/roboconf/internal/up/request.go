@@ -6,6 +6,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/runtime/api"
 )
 
 // Request says where another command wants the files of an application to be applied.
@@ -13,7 +14,7 @@ type Request struct {
 	Dir         string
 	Environment string // "" for the lab
 	Yes         bool   // do not ask, unless the plan can lose data
-	DryRun      bool   // only show the plan
+	Confirm     string // the name of the environment, which approves any plan
 	Format      string // text or json; "" is text
 }
 
@@ -23,15 +24,21 @@ func Apply(ctx context.Context, s cli.Streams, h *reach.Host, q Request) error {
 	o := newOptions(h)
 	o.environment = q.Environment
 	o.output.format = cmp.Or(q.Format, "text")
-	o.dryRun = q.DryRun
 
 	if q.Environment == "" {
 		return o.run(ctx, s, q.Dir)
 	}
 
-	o.request.Upgrade = q.Yes
+	if q.Confirm != "" {
+		if err := api.CheckName(q.Confirm, q.Environment); err != nil {
+			return err
+		}
+	}
+
+	o.consent.confirmed = q.Confirm != ""
+	o.request.Upgrade = q.Yes && !o.consent.confirmed
 	o.request.RollBack = allowsRollback(q.Dir, q.Environment)
-	o.consent.ask = !q.Yes
+	o.consent.ask = !q.Yes && !o.consent.confirmed
 
 	return o.deploy(ctx, s, q.Dir)
 }

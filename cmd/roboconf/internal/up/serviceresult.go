@@ -100,9 +100,15 @@ func (v *serviceView) printSuccess(o workflow.Outcome) {
 	}
 
 	if st.Environment == "" {
-		v.printLabAddress(st, o.Release == 0)
+		v.printLabAddress(st, o.Release == 0 && len(p.NotUpdated) == 0)
 	}
 
+	if len(st.Omitted) > 0 {
+		v.out.printWrapped("", i18n.Textf("Not started: %s", strings.Join(st.Omitted, ", ")))
+	}
+	if len(p.NotUpdated) > 0 {
+		v.out.printWrapped("", i18n.Textf("Changed, but not updated: %s", strings.Join(p.NotUpdated, ", ")))
+	}
 	if st.Outdated() > 0 && !st.Rollout.Open() {
 		v.out.notify("Some services still run the previous version. To restart them: %s",
 			v.out.selector.Apply("--restart"))
