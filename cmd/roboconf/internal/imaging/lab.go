@@ -211,8 +211,17 @@ func (b Build) Restore(ctx context.Context, c *client.Client, p api.Plan) error 
 		return nil
 	}
 
+	st, statusErr := c.Status(ctx)
+	if err = cmp.Or(err, statusErr); err != nil {
+		return err
+	}
+
 	var patched []string
 	for _, m := range machines {
+		if isGoingAway(st, m.Path) {
+			continue
+		}
+
 		is, unknown := l.engine.Patched(ctx, m.Container)
 		replaced := slices.ContainsFunc(p.Steps, func(s api.Step) bool { return s.Path == m.Path && s.Destroy })
 		if err = cmp.Or(err, unknown); is && !replaced && !renewsSources(p, m, copied) {
@@ -226,4 +235,11 @@ func (b Build) Restore(ctx context.Context, c *client.Client, p api.Plan) error 
 
 	b.Progress("undoing what live reload has copied into the containers")
 	return saves.Restore(ctx, l, patched)
+}
+
+// isGoingAway reports whether an earlier rollout is removing a machine, so that its agent may not answer any more.
+func isGoingAway(st api.Status, path string) bool {
+	return !slices.ContainsFunc(st.Instances, func(i api.Instance) bool {
+		return i.Path == path && i.State != lifecycle.Undeploying && i.State != lifecycle.NotDeployed
+	})
 }
