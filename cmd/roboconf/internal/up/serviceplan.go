@@ -5,11 +5,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
+	"github.com/roboconf/workbench/runtime/api/visit"
 	"github.com/roboconf/workbench/tui/theme"
 	"github.com/roboconf/workbench/workflow"
 )
@@ -38,6 +40,7 @@ func (v *serviceView) printPlan(p workflow.Proposal) {
 	if heading := v.heading(p); heading != "" {
 		v.out.printWrapped("", heading)
 	}
+	v.isRefreshed = false
 
 	isDecision := v.dryRun || (v.consent.ask && p.NeedsApproval())
 	if built != nil && !isDecision {
@@ -50,7 +53,7 @@ func (v *serviceView) printPlan(p workflow.Proposal) {
 
 	v.printRemarks(p, plan)
 
-	if forecast := present.Forecast(p.Plan, p.Rehearsal); forecast != "" && (isDecision || !p.Seamless()) {
+	if forecast := present.Forecast(p.Plan, p.Rehearsal); forecast != "" && (isDecision || warnsOfDowntime(p)) {
 		v.out.printWrapped("", forecast)
 	}
 }
@@ -80,7 +83,7 @@ func (v *serviceView) heading(p workflow.Proposal) i18n.Text {
 		heading = i18n.Textf("Updating %s locally", p.App)
 	}
 
-	switch files := p.ChangedFiles; {
+	switch files := v.editedFiles(p); {
 	case len(files) > 2:
 		return i18n.Textf("%s (changed: %s)", heading, fmt.Sprintf("%s +%d", files[0], len(files)-1))
 	case len(files) > 0:
@@ -88,6 +91,28 @@ func (v *serviceView) heading(p workflow.Proposal) i18n.Text {
 	}
 
 	return heading
+}
+
+// editedFiles returns the changed files of a plan, without those of a model that was just generated from the others.
+func (v *serviceView) editedFiles(p workflow.Proposal) []string {
+	inModel := func(name string) bool { return strings.HasPrefix(name, workspace.ModelFolder+"/") }
+
+	own := slices.DeleteFunc(slices.Clone(p.ChangedFiles), inModel)
+	if v.isRefreshed && len(own) > 0 {
+		return own
+	}
+
+	return p.ChangedFiles
+}
+
+// warnsOfDowntime reports whether a plan that nobody is asked about interrupts a service that works now. During live
+// reload, the user expects that.
+func warnsOfDowntime(p workflow.Proposal) bool {
+	if p.Request.Live || p.Rehearsal == nil || p.Rehearsal.Visitor == nil {
+		return false
+	}
+
+	return p.Rehearsal.Visitor.Interrupted && p.Rehearsal.Visitor.Reason != visit.Down
 }
 
 // placeOf returns the name of an application together with where it runs.

@@ -41,6 +41,8 @@ type serviceView struct {
 	failureReason i18n.Text // why the manager has given up on the release
 	failedService string    // the service whose log explains the failure, or ""
 	isRollingBack bool
+	isRefreshed   bool // the model was updated from the project since the last plan
+	hasLeft       bool // the last line is printed, so no log may follow
 	hasChanges    bool // the manager has sent an event since the last status
 	last          api.Status
 	// down has the services that were reported as failing while the command stays in the foreground.
@@ -275,6 +277,7 @@ func (v *serviceView) show(event workflow.Event) {
 
 	switch e := event.(type) {
 	case workflow.ModelRefreshed:
+		v.isRefreshed = v.isRefreshed || len(e.Files) > 0
 		v.out.printRefresh(e)
 
 	case workflow.BuildOutput:
@@ -394,7 +397,7 @@ func (v *serviceView) printLogLine(l api.LogLine) {
 	defer v.mu.Unlock()
 
 	isJob := slices.ContainsFunc(v.last.Instances, func(i api.Instance) bool { return i.Path == l.Path && i.Job })
-	if l.Op != outputlog.Service && !isJob && !v.output.showLogs {
+	if v.hasLeft || (l.Op != outputlog.Service && !isJob && !v.output.showLogs) {
 		return
 	}
 
@@ -410,7 +413,11 @@ func (v *serviceView) printLogLine(l api.LogLine) {
 }
 
 func (v *serviceView) leaveRunning(interrupted bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+
 	if interrupted && v.until == "" {
+		v.hasLeft = true
 		v.out.notify("%s keeps running. To stop it: %s", v.appName, v.out.selector.Removal())
 	}
 }
