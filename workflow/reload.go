@@ -49,7 +49,10 @@ func (w *Workflow) Reload(ctx context.Context, q Request, force bool, user Quest
 
 	for attempt := 1; ; attempt++ {
 		result, err := w.reloadOnce(ctx, q, force, user, observe)
-		if !errors.Is(err, api.ErrOtherPlan) || attempt == maxPlans {
+
+		// Another process, such as init, may have changed the model during the build.
+		isOvertaken := errors.Is(err, api.ErrOtherPlan) || api.Arg(err, api.ArgUnbuilt) != ""
+		if !isOvertaken || attempt == maxPlans {
 			return result, err
 		}
 	}

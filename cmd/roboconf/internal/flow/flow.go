@@ -31,6 +31,7 @@ func New(h *reach.Host, d reach.Deployed, o Options) *workflow.Workflow {
 	o.Source.Environment = d.Environment
 
 	images := imaging.Build{Host: h, To: d, Dir: d.Source, Environment: d.Environment, Choices: o.Choices}
+	images.EnvFiles = o.Source.EnvFiles
 	p := &project{Source: o.Source, images: images, buildSlot: make(chan struct{}, 1), trust: o.Trust}
 
 	return &workflow.Workflow{

@@ -12,6 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/sys/online"
@@ -33,7 +34,8 @@ type Build struct {
 	To               reach.Deployed // only needed for an environment on one server
 	Dir, Environment string
 	Choices          api.Choices
-	Trust            bool // builds may read outside of the project
+	Trust            bool     // builds may read outside of the project
+	EnvFiles         []string // their variables take precedence over .env
 	Progress         func(i18n.Text)
 	Output           func(i18n.Text)                       // see build.Request.Output; it also gets the upload
 	Observer         build.Observer                        // may be nil
@@ -134,6 +136,19 @@ func (b Build) lockVariables(ctx context.Context, root string, t *template.Templ
 	return build.Write(deployment.LockPath(root, q.Source, b.Environment), lock)
 }
 
+// variables returns a function that looks up a variable in the shell, and then in the files of --env-file.
+func (b Build) variables() func(name string) (string, bool) {
+	inFiles, _ := compose.ReadEnvFiles(b.EnvFiles) // refreshing the model has reported errors
+	return func(name string) (string, bool) {
+		if value, found := os.LookupEnv(name); found {
+			return value, true
+		}
+
+		value, found := inFiles[name]
+		return value, found
+	}
+}
+
 // newRequest returns the build request for the files t, which may be nil.
 func (b Build) newRequest(t *template.Template) build.Request {
 	changes, _ := environment.ReadChanges(b.Dir, b.Environment) // the plan reports errors
@@ -143,7 +158,7 @@ func (b Build) newRequest(t *template.Template) build.Request {
 		Source:      source,
 		Project:     deployment.ProjectOf(source),
 		Environment: b.Environment,
-		Shell:       os.LookupEnv,
+		Shell:       b.variables(),
 		Seal:        sealValue,
 		Allow:       reach.Consent(b.Dir, b.Trust),
 		Progress:    b.Progress,
