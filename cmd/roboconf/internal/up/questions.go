@@ -10,11 +10,13 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/workflow"
 )
 
@@ -157,8 +159,14 @@ func (q questions) StoreSecrets(ctx context.Context, names []string) error {
 	return nil
 }
 
-// secretSetCommand returns the command line that stores a secret for this deployment only.
+// secretSetCommand returns the command line that stores a secret for this deployment only. For the secret of a variable,
+// that is the command with which the variable was set.
 func (r *runner) secretSetCommand(name string) string {
+	changes, _ := environment.ReadChanges(r.dir, r.environment) // the plan has reported errors
+	if changes.Variables[config.Variable{Name: name}] == "${secret:"+name+"}" {
+		return r.out.selector.CommandWith("config set", shellword.Join("--secret", name))
+	}
+
 	if r.environment == "" {
 		return r.out.selector.CommandWith("secret set", shellword.Join("--lab", name))
 	}

@@ -132,7 +132,7 @@ func (r *runner) checkFiles(ctx context.Context, dir string) error {
 	}
 
 	first := r.source
-	first.NewLab = r.environment == "" && !r.dryRun && !hasLab(r.host, dir)
+	first.NewLab = r.environment == "" && !hasLab(r.host, dir)
 	if err := workflow.Refresh(ctx, first, r.view.show); err != nil {
 		return err
 	}

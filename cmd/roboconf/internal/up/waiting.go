@@ -107,34 +107,40 @@ func (w *writer) showStatusLines(lines []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	// One write replaces the lines, so that the terminal does not flicker.
-	text := w.eraseSequence()
+	if len(lines) == 0 && w.statusLineCount == 0 {
+		return
+	}
+
+	// The new lines overwrite the old ones, because tmux keeps a screen that is erased from its top in the scrollback.
+	text := w.toFirstStatusLine()
 	for _, line := range lines {
-		text += line + "\n"
+		text += line + eraseRestOfLine + "\n"
 	}
 
-	if text != "" {
-		fmt.Fprint(w.streams.Err, text)
-	}
-
+	fmt.Fprint(w.streams.Err, text+eraseBelow)
 	w.statusLineCount = len(lines)
 }
 
-// eraseSequence returns the characters that erase the lines of showStatusLines: up, then erase below (ECMA-48, CUU and
-// ED).
-func (w *writer) eraseSequence() string {
+// These are the control sequences EL and ED of ECMA-48.
+const (
+	eraseRestOfLine = "\x1b[K"
+	eraseBelow      = "\x1b[J"
+)
+
+// toFirstStatusLine returns the characters that move the cursor up to the first line of showStatusLines.
+func (w *writer) toFirstStatusLine() string {
 	if w.statusLineCount == 0 {
 		return ""
 	}
 
-	return fmt.Sprintf("\r\x1b[%dA\x1b[J", w.statusLineCount)
+	return fmt.Sprintf("\r\x1b[%dA", w.statusLineCount)
 }
 
 // lockAndErase locks the writer, and erases the lines of showStatusLines. The caller must unlock w.mu.
 func (w *writer) lockAndErase() {
 	w.mu.Lock()
 	if w.statusLineCount > 0 {
-		fmt.Fprint(w.streams.Err, w.eraseSequence())
+		fmt.Fprint(w.streams.Err, w.toFirstStatusLine()+eraseBelow)
 		w.statusLineCount = 0
 	}
 }
