@@ -115,7 +115,8 @@ func TestPythonWithItsDatabase(t *testing.T) {
 	p := newSource(t, "python", map[string]string{
 		"requirements.txt": flaskRequirements + "psycopg2-binary==2.9.10\n",
 		"schema.sql": "\uFEFFDROP DATABASE shop;\r\nCREATE DATABASE shop\r\n  OWNER ann;\r\n\\c shop\r\n" +
-			"DROP TABLE IF EXISTS seen;\r\nCREATE TABLE seen (version text PRIMARY KEY);\r\nALTER TABLE seen OWNER TO ann;\r\n",
+			"DROP TABLE IF EXISTS seen;\r\nCREATE TABLE seen (version text PRIMARY KEY);\r\nALTER TABLE seen OWNER TO ann;\r\n" +
+			"CREATE TABLE starts (version text);\r\n",
 		"app.py": `import os
 
 import psycopg2
@@ -125,7 +126,7 @@ app = Flask(__name__)
 VERSION = "one"
 
 with psycopg2.connect(os.environ["DATABASE_URL"]) as db, db.cursor() as sql:
-    sql.execute("CREATE TABLE IF NOT EXISTS starts (version text); INSERT INTO starts VALUES (%s)", [VERSION])
+    sql.execute("INSERT INTO starts VALUES (%s)", [VERSION])
 
 
 @app.get("/starts")
