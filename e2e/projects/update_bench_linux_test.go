@@ -59,7 +59,6 @@ func BenchmarkUpdate(b *testing.B) {
 	ours.generate()
 
 	peer := newSource(b, "peer", manualtest.TutorialFiles(b))
-	peer.environ = append(peer.environ, "COMPOSE_BAKE=") // its default
 	peer.write("Dockerfile", ours.read(generatedDockerfile))
 	peer.write(".dockerignore", ".git\n.env.local\n")
 	peer.write("compose.yaml", fmt.Sprintf(tutorialCompose, filepath.Base(peer.dir), peer.port))
