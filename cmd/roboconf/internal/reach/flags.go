@@ -76,11 +76,20 @@ func checkNoEmptyArguments(cmd *cobra.Command, args []string) error {
 		return i18n.Errorf("-e is empty: name an environment, or leave the flag out")
 	case empty("site"):
 		return i18n.Errorf("-C is empty: name an application, or leave the flag out")
-	case slices.ContainsFunc(args, blank) && (cmd.Name() != "do" || args[0] != "describe"):
+	case slices.ContainsFunc(args, blank) && !allowsEmptyArguments(cmd, args):
 		return i18n.Errorf("an argument is empty: give it a value, or leave it out")
 	}
 
 	return nil
+}
+
+// allowsEmptyArguments reports whether the empty arguments of a command line are the user's own text: a description, or
+// the arguments of a one-off program.
+func allowsEmptyArguments(cmd *cobra.Command, args []string) bool {
+	isDescription := cmd.Name() == "do" && args[0] == "describe"
+	isProgram := cmd.Name() == "run" && strings.TrimSpace(args[0]) != ""
+
+	return isDescription || isProgram
 }
 
 // siteIsArgumentAnnotation is the annotation of commands whose flag --site stands for their first argument.

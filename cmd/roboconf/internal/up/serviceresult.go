@@ -109,7 +109,7 @@ func (v *serviceView) printSuccess(o workflow.Outcome) {
 	if len(p.NotUpdated) > 0 {
 		v.out.printWrapped("", i18n.Textf("Changed, but not updated: %s", strings.Join(p.NotUpdated, ", ")))
 	}
-	if st.Outdated() > 0 && !st.Rollout.Open() {
+	if st.Outdated() > 0 && !st.Rollout.Open() && len(p.NotUpdated) == 0 {
 		v.out.notify("Some services still run the previous version. To restart them: %s",
 			v.out.selector.Apply("--restart"))
 	}

@@ -67,6 +67,7 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd.Flags().BoolVarP(&o.lab.watch, "watch", "w", false, "apply each file when it is saved (live reload)")
 	cmd.Flags().StringArrayVar(&o.source.Profiles, "profile", nil, "also start the services of this Compose profile")
 	cmd.Flags().StringArrayVar(&o.source.EnvFiles, "env-file", nil, "read the variables of the Compose file from this file")
+	cmd.Flags().BoolVar(&o.request.NoDeps, "no-deps", false, "do not start or update the services that SERVICE needs")
 	o.addPlanFlags(cmd)
 	o.addOutputFlags(cmd)
 	o.addLabFlags(cmd)
@@ -102,10 +103,9 @@ func addComposeFlags(cmd *cobra.Command, detach *bool) {
 	cmd.Flags().BoolVar(detach, "wait", false, "same as -d")
 	cmd.Flags().Bool("build", false, "no effect: images are always built if their files have changed")
 	cmd.Flags().Bool("remove-orphans", false, "no effect: services that have left the files are always removed")
-	cmd.Flags().Bool("no-deps", false, "no effect: a service cannot start without the services that it needs")
 	cmd.Flags().BoolP("yes", "y", false, "no effect: a local update needs no confirmation")
 
-	for _, name := range []string{"wait", "build", "remove-orphans", "no-deps", "yes"} {
+	for _, name := range []string{"wait", "build", "remove-orphans", "yes"} {
 		cmd.Flags().Lookup(name).Hidden = true
 	}
 }
