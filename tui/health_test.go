@@ -22,7 +22,7 @@ func TestHealthInTheTerminal(t *testing.T) {
 					Problem: i18n.Textf("%d MiB free in %s", 5, "/home"),
 					Fix:     "set XDG_STATE_HOME to a writable folder",
 				},
-				{Name: "broker", Found: "the built-in broker can listen; it was not tried from a container"},
+				{Name: "broker", Found: "the built-in broker can listen; it was not tested from a container"},
 			}
 		},
 	}, &m)

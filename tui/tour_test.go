@@ -84,7 +84,7 @@ func TestTour(t *testing.T) {
 // A user can decline the tour. Errors when opening or storing it are shown.
 func TestTourIsLeft(t *testing.T) {
 	tour := &tui.Tour{
-		Open: func() (string, error) { return "", errors.New("begin the tour: the disk is full") },
+		Open: func() (string, error) { return "", errors.New("start the tour: the disk is full") },
 		Take: func() error { return errors.New("write toured: no permission") },
 	}
 

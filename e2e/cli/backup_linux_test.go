@@ -36,7 +36,7 @@ func TestRestoredManagerTakesOver(t *testing.T) {
 	p.roboconf(t, "4 of 4 started", "push", "--yes", "--to", "staging", p.dir)
 	p.roboconf(t, "", "token", "add", "ci", "--role", "reader", "--site", on)
 	p.underLoad(t, func() {
-		p.roboconf(t, "has the backup", "manage", "backup", first, "--site", on, "--passphrase-file", phrase)
+		p.roboconf(t, "contains the backup", "manage", "backup", first, "--site", on, "--passphrase-file", phrase)
 	})
 	write("instances/model.instances",
 		shopWith(1)+"instance of VM {\nname: late;\ninstance of Web {\nname: site;\n}\n}\n")

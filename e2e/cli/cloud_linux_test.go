@@ -190,7 +190,7 @@ func TestCommandsInACloud(t *testing.T) {
 	}
 	a.roboconf(t, `"billed":true`, "status", "--format", "json", "--at", "cloud", a.dir)
 	a.roboconf(t, "No drift", "drift", "--at", "cloud", a.dir)
-	a.roboconf(t, "there are none", "orphans", "--at", "cloud", a.dir)
+	a.roboconf(t, "no orphans found", "orphans", "--at", "cloud", a.dir)
 
 	clitest.Write(t, filepath.Join(a.dir, "instances", "model.instances"),
 		shopWith(1)+"instance of VM {\n\tname: more;\n}\n")
@@ -222,7 +222,7 @@ func TestCommandsInACloud(t *testing.T) {
 	if left := a.instances(t); len(left) > 0 {
 		t.Errorf("left in the cloud: %q", left)
 	}
-	a.roboconf(t, "there are none", "orphans", "--at", "cloud", a.dir)
+	a.roboconf(t, "no orphans found", "orphans", "--at", "cloud", a.dir)
 }
 
 // One application runs on a host, in a container and in a cloud, and its machines get the address of the database. It

@@ -137,7 +137,7 @@ func TestTutorialBehindAFirewallWithoutRoot(t *testing.T) {
 	mustPrint(t, l.shell("root", "/", "useradd --create-home --groups docker ann; cat /etc/os-release"), "trixie")
 
 	ann := func(line string) *exec.Cmd { return l.shell("ann", home, line) }
-	mustPrint(t, ann("roboconf doctor"), "a container reaches this host")
+	mustPrint(t, ann("roboconf doctor"), "containers can reach the built-in broker")
 	mustPrint(t, l.shell("root", "/", "ufw --force enable; ufw status verbose"), "deny (incoming)")
 	mustPrint(t, ann("roboconf doctor"), "firewall")
 	if said := typeTutorial(t, blocks, ann); !strings.Contains(said, "firewall") {

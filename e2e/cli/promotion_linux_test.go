@@ -169,7 +169,7 @@ func TestPromotionFromALaptop(t *testing.T) {
 func (l *laptop) losesItsState(t *testing.T) {
 	on := deployment.In(l.dir, "staging")
 	file := filepath.Join(t.TempDir(), "backup")
-	l.roboconf(t, "has the backup", "manage", "backup", file, "--site", on)
+	l.roboconf(t, "contains the backup", "manage", "backup", file, "--site", on)
 
 	f, _ := l.managed(t, on)
 	l.killManagerOf(t, on)

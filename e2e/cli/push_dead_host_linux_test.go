@@ -79,7 +79,7 @@ func TestDeadHost(t *testing.T) {
 	p.awaits(t, "rules", "failed")
 	p.awaits(t, "why /db/data", "unreachable")
 	p.awaits(t, "status", "unreachable")
-	p.says(t, 0, "its data stay on that host: /srv/db", "give-up", first)
+	p.says(t, 0, "its data remains on that host: /srv/db", "give-up", first)
 	p.awaits(t, "status", "not created without its data") // the repair has gone on
 	p.says(t, 2, "can lose data", "push", "--upgrade")
 	said := p.says(t, 2, "! /db: its data are on "+first, "push", "--yes")

@@ -216,7 +216,7 @@ func TestPushToAManager(t *testing.T) {
 	copyPrograms(t, own, "roboconf", "roboconf-agent")
 	p.program = filepath.Join(own, "roboconf")
 	p.manageOn(t, p.Addresses[3])
-	p.roboconf(t, "there are none", "orphans", "--at", "staging", p.dir) // also on a host that has no roboconf yet
+	p.roboconf(t, "no orphans found", "orphans", "--at", "staging", p.dir) // also on a host that has no roboconf yet
 	p.roboconf(t, "everything answers", "doctor", "--at", "staging", p.dir)
 	p.roboconf(t, "is not checked: the manager gets access", "plan", "--to", "staging", p.dir)
 	p.needsPermission(t)

@@ -218,7 +218,7 @@ func TestReleasedManagerOnAHost(t *testing.T) {
 	p.roboconf(t, "6 of 6 started", "status", "--at", "staging", p.dir)
 	p.roboconf(t, "start site", "logs", "--at", "staging", "--site", p.dir, "/web1")
 	p.roboconf(t, "/db/lock", "plan", "--to", "staging", p.dir)
-	p.roboconf(t, "there are none", "orphans", "--at", "staging", p.dir)
+	p.roboconf(t, "no orphans found", "orphans", "--at", "staging", p.dir)
 	if said, err := p.try(t, "back", "--yes", "--at", "staging",
 		p.dir); !strings.Contains(said, "there are no other files") {
 		t.Errorf("back without a version: %v\n%s", err, said)

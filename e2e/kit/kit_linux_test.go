@@ -59,8 +59,8 @@ func TestAStudentWorksFromTheKitAlone(t *testing.T) {
 	ann := h.AddUser(t, "ann")
 	expect(t, ann.LoadKit(t, file), " 0 already there")
 	expect(t, h.AddUser(t, "bob").LoadKit(t, file), " 0 loaded", "unpacked shop")
-	runs, others, _ := strings.Cut(ann.Run(t, "roboconf doctor"), "May need a network")
-	expect(t, runs, "ok  packages: no mirror answers", "packages: haproxy", "projects: shop")
+	runs, others, _ := strings.Cut(ann.Run(t, "roboconf doctor"), "May need network access")
+	expect(t, runs, "ok  packages: no package mirror responds", "packages: haproxy", "projects: shop")
 	expect(t, others, "postgresql")
 
 	ann.Run(t, `mv shop mine; cd mine; test ! -e .env; chmod -R g+w .
@@ -69,7 +69,8 @@ func TestAStudentWorksFromTheKitAlone(t *testing.T) {
 	expect(t, ann.Run(t, "cd mine; sed -i s/first/second/ app.py; "+visit), "second page")
 	expect(t, ann.Run(t, "cd mine; echo six >>requirements.txt; ! roboconf up --until started"),
 		"there is no network", "undo your change of requirements.txt")
-	expect(t, ann.Run(t, "roboconf kit remove; cd mine; ! roboconf doctor"), "mine downloads for roboconf/Dockerfile:")
+	expect(t, ann.Run(t, "roboconf kit remove; cd mine; ! roboconf doctor"),
+		"mine needs downloads for roboconf/Dockerfile:")
 }
 
 // BenchmarkFirstPage compares the time from kit load to the first page with docker load of the same images, from a

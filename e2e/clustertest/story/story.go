@@ -150,7 +150,7 @@ func (s *story) testInspection(t *testing.T) {
 	}
 
 	s.Run(t, "", "drift")
-	s.Run(t, "there are none", "orphans")
+	s.Run(t, "no orphans found", "orphans")
 }
 
 // testRollout deploys a changed page while clients keep requesting it.
@@ -257,7 +257,7 @@ func (s *story) testManagerKill(t *testing.T) {
 		t.Error("the writer was restarted")
 	}
 
-	s.Run(t, "there are none", "orphans")
+	s.Run(t, "no orphans found", "orphans")
 }
 
 // testDestroy checks that roboconf destroy leaves only the writer's volume, that the next push reuses the volume, and
@@ -266,7 +266,7 @@ func (s *story) testDestroy(t *testing.T) {
 	domain := s.Await(t, "the status", Started).Domain
 	s.Run(t, "volume", "destroy")
 	s.checkLeftovers(t, domain, 1)
-	s.Fails(t, "with data for the next machine", "orphans")
+	s.Fails(t, "holds data for a future machine", "orphans")
 
 	clitest.Write(t, filepath.Join(s.Dir, instancesFile), writerInstance)
 	s.Run(t, "of /store: the one of", "push", "--yes")

@@ -24,7 +24,7 @@ func WarnOfEvent(s cli.Streams, scripts []model.Script, event string) {
 	}
 
 	if name, found := findRuleReading(scripts, event); found {
-		s.Notify("warning: the rule %s reads %s from the results of probes, so raising it changes nothing", name, event)
+		s.Notify("warning: the rule %s reads %s from probe results, so raising this event has no effect", name, event)
 		return
 	}
 
@@ -43,9 +43,9 @@ func WarnOfEvent(s cli.Streams, scripts []model.Script, event string) {
 	}
 
 	if known {
-		s.Notify("warning: no rule waits for the event %s%s", event, hint)
+		s.Notify("warning: no rule listens for the event %s%s", event, hint)
 	} else {
-		s.Notify("warning: no rule or probe knows the event %s, so nothing happens%s", event, hint)
+		s.Notify("warning: no rule or probe uses the event %s, so nothing will happen%s", event, hint)
 	}
 }
 
@@ -67,7 +67,7 @@ func findRuleReading(scripts []model.Script, name string) (string, bool) {
 	return "", false
 }
 
-const awaitedEventsText i18n.Text = "the rules wait for %s"
+const awaitedEventsText i18n.Text = "the rules listen for %s"
 
 // WarnOfEvents calls WarnOfEvent once for each event that a scenario raises.
 func WarnOfEvents(s cli.Streams, scripts []model.Script, story *scenario.Story) {

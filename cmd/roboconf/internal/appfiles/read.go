@@ -37,7 +37,7 @@ func checkNotOnlyProcfile(dir string) error {
 	if _, graph := os.Stat(filepath.Join(dir, "graph")); procfile != nil || graph == nil {
 		return nil
 	}
-	return i18n.Errorf("%s has a Procfile, but is no application yet; run there: roboconf init", dir)
+	return i18n.Errorf("%s has a Procfile, but is not set up yet; run roboconf init in that folder", dir)
 }
 
 // Read loads an application as far as possible, and prints the number of severe problems to the standard error.

@@ -27,8 +27,8 @@ type changeOptions struct {
 
 func (o *changeOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.site, "site", "", "folder of the application (default: this folder)")
-	cmd.Flags().BoolVarP(&o.yes, "yes", "y", false, "do not ask")
-	cmd.Flags().BoolVarP(&o.dryRun, "dry-run", "n", false, "show the change, and write nothing")
+	cmd.Flags().BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
+	cmd.Flags().BoolVarP(&o.dryRun, "dry-run", "n", false, "show the changes without writing them")
 }
 
 func (o changeOptions) openDraft() (*edit.Draft, error) {
@@ -94,7 +94,7 @@ func (o changeOptions) previewAndWrite(ctx context.Context, s cli.Streams, ask b
 		return err
 	}
 
-	s.Notify("the files are written; roboconf sim simulates them, roboconf up runs them")
+	s.Notify("the files are updated; run roboconf up to start the application, or roboconf sim to simulate it")
 	return nil
 }
 
@@ -149,11 +149,12 @@ func AddCommand(s cli.Streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "add PACKAGE... [--for COMPONENT]",
 		Short: "Add a database, a cache, a queue, or your own program",
-		Long: "Copies a package into packages/, and adds its server on a new machine. Each consumer gets a binding there, with its own\n" +
-			"account, in place of one on another server. It shows the change, then writes your ordinary files; it runs nothing.\n" +
-			"\n" +
-			"PACKAGE is a name that roboconf packages lists, a facet such as sql, a folder such as ./search, or a git tag such as\n" +
-			"https://example.org/ops.git//search@v1.2.0.",
+		Long: "Adds a ready-made service to the application. The package is copied into packages/, and its server is " +
+			"added on a new machine. Each component that uses the service gets a binding to it, with its own " +
+			"account. This replaces any binding that it had to another server.\n\n" +
+			"The command shows the changes, then writes them to your files. It does not start anything.\n\n" +
+			"PACKAGE is a name from roboconf packages, a facet such as sql, a folder such as ./search, or a git tag " +
+			"such as https://example.org/ops.git//search@v1.2.0.",
 		Example: "  roboconf add postgresql --for Shop\n  roboconf add redis --for ShopWeb --on /back\n" +
 			"  roboconf add app Shop --needs sql,cache",
 		Args:              cli.MinimumNArgs(1),
@@ -172,9 +173,10 @@ func AddCommand(s cli.Streams) *cobra.Command {
 	}
 
 	cmd.Flags().StringSliceVar(&service.For, "for", nil,
-		"components that get a binding (default: those that import its facet and have none)")
-	cmd.Flags().StringVar(&service.On, "on", "", "path of a machine for the server, instead of a new one")
-	cmd.Flags().StringVar(&service.As, "as", "", "name of the new machine, also for a second server")
+		"components to bind to the service (default: those that import its facet and have no binding yet)")
+	cmd.Flags().StringVar(&service.On, "on", "",
+		"put the server on the machine with this path, instead of a new machine")
+	cmd.Flags().StringVar(&service.As, "as", "", "name of the new machine; use it to add a second server")
 	o.addFlags(cmd)
 	cmd.AddCommand(addAppCommand(s))
 
@@ -194,20 +196,22 @@ func addAppCommand(s cli.Streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "app [NAME] [--source DIR] [--needs FACET,...]",
 		Short: "Add your own program",
-		Long: `Adds a component for each process of a program: web runs behind a balancer, release before the
-others, a line of the Procfile named in --cron at its times, any other as a worker. Processes get variables such as
-DATABASE_URL for their services. NAME is that of their common component, by default that of the application. Run it
-again after the lines changed.
-
-If Debian's packages are enough, the source is copied to the machines, which may be hosts. Otherwise an image is built
-with the dependencies, as after roboconf init, and the drivers among them suggest the services.`,
+		Long: "Adds one component for each process of your program. The web process runs behind a load balancer, and " +
+			"release runs before the others. A line of the Procfile that is named in --cron runs on a schedule, and " +
+			"every other line runs as a worker. The processes reach their services through variables such as " +
+			"DATABASE_URL.\n\n" +
+			"NAME is the name of the component that they share, and defaults to the name of the application. Run the " +
+			"command again after you change the Procfile.\n\n" +
+			"If the program only needs Debian packages, its source is copied to the machines, which can be " +
+			"containers or servers. Otherwise, an image is built with its dependencies, as with roboconf init, and " +
+			"services are suggested from the drivers among those dependencies.",
 		Example: "  roboconf add app Shop --source src --needs sql,cache,amqp --count 2\n" +
 			"  roboconf add app --packages python3-django --cron 'report=0 6 * * *'",
 		Args: cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.app.Name = strings.Join(args, "")
 			if cmd.Flags().Changed("count") && o.app.Count < 1 {
-				return i18n.Errorf("--count is the number of web processes, 1 or more")
+				return i18n.Errorf("--count is the number of web replicas, and must be at least 1")
 			}
 			return o.previewAndWrite(cmd.Context(), s, false, func(d *edit.Draft) error {
 				return o.run(cmd.Context(), d)
@@ -217,19 +221,22 @@ with the dependencies, as after roboconf init, and the drivers among them sugges
 
 	f := cmd.Flags()
 	f.StringVar(&o.app.Source, "source", "", "folder of the program (default: src, or the application)")
-	f.StringVar((*string)(&o.app.Form), "form", "", "source or image (default: as it is, else one that works)")
-	f.StringVar(&o.app.Start, "start", "", "command of the web process of an image, if it is not found")
-	f.StringVar(&o.app.Program, "app", "", "which one of several programs of the source runs")
+	f.StringVar((*string)(&o.app.Form), "form", "",
+		"source or image (default: the current form, or else one that works)")
+	f.StringVar(&o.app.Start, "start", "", "command that starts the web process of an image, if it is not detected")
+	f.StringVar(&o.app.Program, "app", "", "program to run, if the source contains several")
 	f.StringSliceVar(&o.needs, "needs", nil,
-		"facets or packages that it gets a binding of: sql, cache, amqp, mqtt, ldap, mariadb, ..., or none")
-	f.StringSliceVar(&o.app.Packages, "packages", nil, "Debian packages, besides those of an Aptfile and the language")
-	f.IntVar(&o.app.Count, "count", 0, "number of web processes (default 1)")
-	f.StringArrayVar(&o.cron, "cron", nil, "NAME=EXPRESSION: run this line at these times, instead of always")
+		"facets or packages that the program needs: sql, cache, amqp, mqtt, ldap, mariadb, ..., or none")
+	f.StringSliceVar(&o.app.Packages, "packages", nil,
+		"Debian packages to install, in addition to those of the Aptfile and the language")
+	f.IntVar(&o.app.Count, "count", 0, "number of web replicas (default 1)")
+	f.StringArrayVar(&o.cron, "cron", nil,
+		"NAME=EXPRESSION: run this line of the Procfile on a cron schedule, instead of continuously")
 	f.StringVar(&o.app.Balancer, "balancer", "",
-		"haproxy, nginx or none (default: the one of the application, else haproxy)")
+		"haproxy, nginx or none (default: the one that the application already has, or haproxy)")
 	f.StringVar(&o.app.Port, "port", "",
-		"port of the host for the balancer, or a range (default: a free one from 8080)")
-	f.StringVar(&o.app.On, "on", "", "path of a machine for all processes, instead of new ones")
+		"host port or port range of the load balancer (default: a free port from 8080 up)")
+	f.StringVar(&o.app.On, "on", "", "put all processes on the machine with this path, instead of new machines")
 	cli.CompleteWords(cmd, "needs", "sql", "cache", "amqp", "mqtt", "ldap", "none")
 	cli.CompleteWords(cmd, "form", string(edit.SourceForm), string(edit.ImageForm))
 	cli.CompleteWords(cmd, "balancer", "haproxy", "nginx", edit.NoBalancer)
@@ -245,7 +252,7 @@ func (o addAppOptions) run(ctx context.Context, d *edit.Draft) (err error) {
 	if slices.Contains(o.needs, "none") {
 		a.Needs = []catalogue.Ref{}
 		if len(o.needs) > 1 {
-			return i18n.Errorf("--needs none stands alone; leave it out to name services")
+			return i18n.Errorf("--needs none cannot be combined with other services")
 		}
 	} else if a.Needs, err = parseRefs(o.needs, d.Dir()); err != nil {
 		return err
@@ -255,7 +262,7 @@ func (o addAppOptions) run(ctx context.Context, d *edit.Draft) (err error) {
 	for _, item := range o.cron {
 		name, times, _ := strings.Cut(item, "=")
 		if strings.TrimSpace(times) == "" {
-			return i18n.Errorf("--cron %s has no times; write NAME=EXPRESSION in quotes, such as 'report=0 6 * * *'",
+			return i18n.Errorf("--cron %s has no schedule; write NAME=EXPRESSION in quotes, such as 'report=0 6 * * *'",
 				item)
 		}
 		a.Cron[strings.TrimSpace(name)] = strings.TrimSpace(times)

@@ -46,17 +46,18 @@ var levels = map[string]diag.Level{
 	diag.Severe.String(): diag.Severe, diag.Warning.String(): diag.Warning, diag.Hint.String(): diag.Hint,
 }
 
-const checkLong = `Checks application folders and prints all findings. A folder without a descriptor is checked as a reusable recipe.
-A folder that only contains applications, at any depth, stands for all of them. Applications that are checked together
-know each other: the exports of one can satisfy the external imports of another. If Puppet is installed, manifests are
-checked with "puppet parser validate". An application can configure its checks in .roboconf/check.
-
---level, --code and --max only filter the output: the exit code and the totals count all findings.
---fix does not change files that are read-only, or that another program changes at the same time.
---format github prints annotations for GitHub, with paths relative to GITHUB_WORKSPACE. GitHub shows at most 10 errors,
-10 warnings and 10 notices per step, so the most severe findings come first and the others are only in the log.
-
-Exit code: 0 no severe finding, 1 severe findings (with --strict: or warnings), 2 the check could not run.`
+const checkLong = "Checks the files of one or more applications, and prints the problems that it finds. You can " +
+	"configure the checks in .roboconf/check. If Puppet is installed, manifests are also checked with \"puppet " +
+	"parser validate\".\n\n" +
+	"A folder without a descriptor is checked as a reusable recipe. For a folder that only contains applications, at " +
+	"any depth, all of them are checked. When applications are checked together, the exports of one can satisfy the " +
+	"external imports of another.\n\n" +
+	"--level, --code and --max only filter the output. The totals and the exit code still count all findings.\n\n" +
+	"--fix skips read-only files, and files that another program changes while it runs.\n\n" +
+	"--format github prints GitHub annotations, with paths relative to GITHUB_WORKSPACE. GitHub shows at most 10 " +
+	"errors, 10 warnings and 10 notices per step, so the most severe findings come first. The rest only appear in " +
+	"the log.\n\n" +
+	"Exit code: 0 no severe findings; 1 severe findings, or warnings with --strict; 2 the check could not run."
 
 // CheckCommand returns the command roboconf check.
 func CheckCommand(s cli.Streams, h *reach.Host) *cobra.Command {
@@ -84,17 +85,17 @@ func (o *checkOptions) addFlags(cmd *cobra.Command, s cli.Streams) {
 		"text", "json", "sarif", "github")
 	f.BoolVar(&o.strict, "strict", false,
 		"reject the syntax of version 0.1, warn about non-portable constructs, fail on warnings")
-	f.BoolVar(&o.recipe, "recipe", false, "check the folders as reusable recipes, even with a descriptor")
+	f.BoolVar(&o.recipe, "recipe", false, "check the folders as reusable recipes, even if they have a descriptor")
 	f.BoolVar(&o.fix, "fix", false,
 		"apply all automatic fixes, then check again; with --code, only fixes for these codes")
-	f.BoolVar(&o.dryRun, "dry-run", false, "with --fix: print the changes as a patch, and change nothing")
+	f.BoolVar(&o.dryRun, "dry-run", false, "with --fix, print the changes as a patch instead of applying them")
 	f.BoolVar(&o.watch, "watch", false,
 		"check again when a file changes, until Ctrl-C; the exit code is that of the last check")
-	f.BoolVar(&o.byCode, "by-code", false, "text: sort by code")
-	f.BoolVar(&o.all, "all", false, "text: show all findings, even many with the same code")
+	f.BoolVar(&o.byCode, "by-code", false, "sort the text output by code")
+	f.BoolVar(&o.all, "all", false, "show every finding in the text output, even if many have the same code")
 	f.StringVar(&o.level, "level", diag.Hint.String(), "lowest level to show: severe, warning or hint")
 	f.StringSliceVar(&o.codes, "code", nil, "show only findings with these codes")
-	f.IntVar(&o.max, "max", 0, "show at most this number of findings, the most severe first (0: no limit)")
+	f.IntVar(&o.max, "max", 0, "show at most this many findings, the most severe first (0 for no limit)")
 	cli.CompleteWords(cmd, "level", "severe", "warning", "hint")
 
 	err := cmd.RegisterFlagCompletionFunc("code", func(

@@ -96,7 +96,7 @@ func TestWatching(t *testing.T) {
 	w.until("looks come every two seconds")
 	w.write("# A machine.\n" + brokenGraph)
 	scans <- watch.Rescan{Polling: "looks come every two seconds"}
-	if said := w.until("same findings, at other places"); strings.Contains(said, "looks come") {
+	if said := w.until("same findings, in different places"); strings.Contains(said, "looks come") {
 		t.Errorf("it said twice why changes are seen late:\n%s", said)
 	}
 	w.write(soundGraph)

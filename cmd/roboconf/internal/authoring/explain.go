@@ -29,9 +29,9 @@ func ExplainCommand(s cli.Streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "explain [--format text|json|markdown] [CODE...]",
 		Short: "Explain findings, with examples",
-		Long: "Explains what a finding means, why it matters and how to fix it, with a wrong and a correct example.\n" +
-			"The wrong example is really checked: the output shows what roboconf check reports for it.\n" +
-			"Without a code, lists all codes.",
+		Long: "Explains what a finding of roboconf check means, why it matters and how to fix it. Each explanation " +
+			"has a wrong example, with what roboconf check actually reports for it, and a correct one.\n\n" +
+			"Without a code, it lists all codes.",
 		Example: "  roboconf explain RM_UNRESOLVABLE_VARIABLE\n  roboconf explain --lang fr x_trailing_comma",
 		RunE: func(_ *cobra.Command, args []string) error {
 			return o.run(s, args)

@@ -38,13 +38,13 @@ func FmtCommand(s cli.Streams) *cobra.Command {
 	var o fmtOptions
 	cmd := &cobra.Command{
 		Use:   "fmt [-w] [--check] [PATH...]",
-		Short: "Format the files of applications",
-		Long: "Formats .graph, .instances, .commands, .drl, .measures and .rollout files,\n" +
-			"and the .properties files of descriptors, targets, probes and schedules.\n" +
-			"PATH is a file, a folder (with everything below it), or - for a graph on the standard input.\n" +
-			"Without a flag, prints the result in UTF-8. With --write, each file keeps its encoding; " +
-			"files with syntax errors are not changed.\n" +
-			"The packages of an application are left out.",
+		Short: "Format the files of an application",
+		Long: "Formats .graph, .instances, .commands, .drl, .measures and .rollout files, and the .properties files " +
+			"of descriptors, targets, probes and schedules. The packages of an application are skipped.\n\n" +
+			"PATH is a file, or a folder, which is searched recursively. Use - to read a graph from the standard " +
+			"input.\n\n" +
+			"By default, the result is printed in UTF-8. With --write, the files are changed in place and keep their " +
+			"encoding. Files with syntax errors are left unchanged.",
 		Example: "  roboconf fmt -w .\n  roboconf fmt --check .",
 		Args:    cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -52,9 +52,9 @@ func FmtCommand(s cli.Streams) *cobra.Command {
 		},
 	}
 
-	cmd.Flags().BoolVarP(&o.write, "write", "w", false, "write the result to the files")
+	cmd.Flags().BoolVarP(&o.write, "write", "w", false, "change the files in place")
 	cmd.Flags().BoolVar(&o.check, "check", false,
-		"print the names of files that are not formatted; exit code 1 if there are any")
+		"list the files that are not formatted, and exit with code 1 if there are any")
 	cmd.MarkFlagsMutuallyExclusive("write", "check")
 
 	return cmd
@@ -66,7 +66,8 @@ func (o fmtOptions) run(ctx context.Context, s cli.Streams, paths []string) erro
 	for _, path := range paths {
 		target, _ := filepath.EvalSymlinks(path) // expandFolders reports a path that does not exist
 		if _, name, packaged := workspace.PackageAround(cmp.Or(target, path)); packaged && o.write && path != "-" {
-			return i18n.Errorf("format %s: only roboconf packages changes the files of the package %s", path, name)
+			return i18n.Errorf("format %s: it belongs to the package %s, which only roboconf packages may change",
+				path, name)
 		}
 	}
 

@@ -32,17 +32,20 @@ func GraphCommand(s cli.Streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "graph [--format svg|png|dot|mermaid|text] [DIR|FILE]",
 		Short: "Draw a diagram of an application",
-		Long: "Draws the instances of an application, each inside its parent, with an arrow from each importer to its exporter.\n" +
-			"Without instances, or with --types, draws the components. FILE is a Compose file (- for the standard input):\n" +
-			"its services are drawn, and no application is created.\n" +
-			"With --services, draws one box for each service with all its copies, as the workbench does.",
+		Long: "Draws a diagram of the application. With --services, it has one box for each service and its " +
+			"replicas, as in the workbench.\n\n" +
+			"By default, each instance is drawn inside its parent, with arrows from the instances that import " +
+			"variables to those that export them. With --types, or if there are no instances, the components are " +
+			"drawn instead.\n\n" +
+			"FILE is a Compose file, or - for the standard input. Its services are drawn without creating an " +
+			"application.",
 		Example: "  roboconf graph --services\n" +
 			"  roboconf graph --format svg > lamp.svg\n  roboconf graph --types\n" +
 			"  roboconf graph compose.yaml",
 		Args: cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.services && (o.types || cmd.Flags().Changed("zoom")) {
-				return i18n.Errorf("--services has one box for each service: omit --types and --zoom")
+				return i18n.Errorf("--services cannot be used with --types or --zoom")
 			}
 			return o.run(cmd.Context(), s, appdir.Of(args))
 		},
@@ -52,7 +55,7 @@ func GraphCommand(s cli.Streams) *cobra.Command {
 	cmd.Flags().StringVar(&o.zoom, "zoom", "names", "level of detail: machines, names or details")
 	cmd.Flags().BoolVar(&o.types, "types", false, "draw components instead of instances")
 	cmd.Flags().BoolVar(&o.services, "services", false, "draw services instead of instances")
-	cmd.Flags().BoolVar(&o.ascii, "ascii", false, "text: use only ASCII characters")
+	cmd.Flags().BoolVar(&o.ascii, "ascii", false, "use only ASCII characters in the text output")
 	cmd.Flags().IntVar(&o.width, "width", 100, "maximum width in columns (svg, png, text)")
 	cli.CompleteWords(cmd, "format", export.Formats()...)
 	cli.CompleteWords(cmd, "zoom", zooms...)
@@ -77,7 +80,7 @@ func (o graphOptions) run(ctx context.Context, s cli.Streams, dir string) error 
 		return i18n.Errorf("draw %s in %d columns: --width must be at least 1", dir, o.width)
 	}
 	if o.format == "png" && cli.IsTerminal(s.Out) {
-		return i18n.Errorf("draw a PNG image: a terminal cannot show it; write it to a file with > NAME.png")
+		return i18n.Errorf("a PNG image cannot be shown in a terminal; redirect it to a file with > NAME.png")
 	}
 
 	app, err := loadApplication(ctx, s, dir)

@@ -28,10 +28,12 @@ type inspectOptions struct{ format string }
 func InspectCommand(s cli.Streams) *cobra.Command {
 	var o inspectOptions
 	cmd := &cobra.Command{
-		Use:   "inspect [--format text|json] [DIR|FILE]",
-		Short: "Show the resolved model, including everything inherited",
-		Long: "Shows each component with its effective installer, exports, imports, possible children and facets,\n" +
-			"then each instance with the values that it would export. FILE is a Compose file (- for the standard input).",
+		Use:   "inspect [--json] [DIR|FILE]",
+		Short: "Show the complete model, including what is inherited",
+		Long: "Shows the model after inheritance is applied. For each component, it lists the installer, exports, " +
+			"imports, allowed children and facets. For each instance, it lists the values that the instance would " +
+			"export.\n\n" +
+			"FILE is a Compose file, or - for the standard input.",
 		Example: "  roboconf inspect\n  roboconf inspect --json",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

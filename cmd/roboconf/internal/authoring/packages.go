@@ -25,8 +25,9 @@ func PackagesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "packages",
 		Short: "List, show, upgrade, remove and test packages",
-		Long: "Lists the packages of the application, then the other ones that the program has. An application has its own copy of\n" +
-			"each in packages/, so a new program changes none until you upgrade it.",
+		Long: "Lists the packages that the application uses, followed by the other built-in packages. The " +
+			"application keeps its own copy of each package in packages/, so installing a new version of roboconf " +
+			"does not change them. To get newer versions, use roboconf packages upgrade.",
 		Example: "  roboconf packages\n  roboconf packages show postgresql",
 		Args:    cli.UnknownSubcommand,
 		RunE: func(*cobra.Command, []string) error {
@@ -101,9 +102,10 @@ func listPackages(s cli.Streams, list []edit.Entry, format string) error {
 func showPackageCommand(s cli.Streams) *cobra.Command {
 	var o changeOptions
 	cmd := &cobra.Command{
-		Use:               "show PACKAGE",
-		Short:             "Print the page of a package",
-		Long:              "Prints what a package gives, its variables and its limits. The copy of the application comes first.",
+		Use:   "show PACKAGE",
+		Short: "Show the documentation of a package",
+		Long: "Shows what a package provides, with its variables and its limits. If the application has " +
+			"its own copy of the package, that copy is used.",
 		Example:           "  roboconf packages show postgresql",
 		Args:              cli.ExactArgs(1),
 		ValidArgsFunction: completePackages(s),
@@ -149,9 +151,11 @@ func upgradeCommand(s cli.Streams) *cobra.Command {
 	var o changeOptions
 	cmd := &cobra.Command{
 		Use:   "upgrade [PACKAGE[@VERSION]...]",
-		Short: "Take newer versions of packages, after a diff",
-		Long: "Shows what the newest compatible version at the source of each package changes: files, variables, files that you have\n" +
-			"overridden, and instances that will restart. Then it asks. A folder or a git tag in place of a name changes the source.",
+		Short: "Upgrade packages to newer versions",
+		Long: "Finds the newest compatible version of each package at its source, shows what would change, and asks " +
+			"for confirmation. You see the files and variables that change, the files that you have overridden, and " +
+			"the instances that will restart.\n\n" +
+			"To change the source of a package, give a folder or a git tag instead of a name.",
 		Example: "  roboconf packages upgrade\n  roboconf packages upgrade search@2.0.0",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return o.previewAndWrite(cmd.Context(), s, true, func(d *edit.Draft) error {
@@ -171,9 +175,10 @@ func upgradeCommand(s cli.Streams) *cobra.Command {
 func restoreCommand(s cli.Streams) *cobra.Command {
 	var o changeOptions
 	cmd := &cobra.Command{
-		Use:     "restore PACKAGE...",
-		Short:   "Undo edits in the folder of a package",
-		Long:    "Fetches the version that packages.lock names again, shows the difference, and asks.",
+		Use:   "restore PACKAGE...",
+		Short: "Discard your changes to a package",
+		Long: "Fetches the version that is recorded in packages.lock, shows how your copy differs from it, and " +
+			"asks before replacing your copy.",
 		Example: "  roboconf packages restore redis",
 		Args:    cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -190,9 +195,11 @@ func removePackageCommand(s cli.Streams) *cobra.Command {
 	var o changeOptions
 	cmd := &cobra.Command{
 		Use:   "remove PACKAGE...",
-		Short: "Remove a package with its instances",
-		Long: "Removes a package from the files, with its instances, machines and commands, after a diff and a question. The next up or\n" +
-			"push removes what runs. Data in volumes stay until roboconf volume remove.",
+		Short: "Remove a package and its instances",
+		Long: "Removes a package from your files, along with its instances, machines and commands. It shows the " +
+			"changes and asks for confirmation first.\n\n" +
+			"Anything that is running is removed by the next up or deploy. Volumes are kept until you delete them " +
+			"with roboconf volume remove.",
 		Example: "  roboconf packages remove redis",
 		Args:    cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -39,19 +39,19 @@ type Server struct {
 func Command(s cli.Streams, h *reach.Host, restore *cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup",
-		Short: "Make, list, fetch and restore the backups of one server",
-		Long: "An environment with one-server = true and a line backup = sftp://USER@HOST/FOLDER is backed up\n" +
-			"each night: its volumes, the dumps of its databases, its secrets and its manager. " +
-			"See docs/guides/backups.md.",
+		Short: "Back up and restore a single server",
+		Long: "Manages the backups of an environment that runs on a single server (one-server = true). To get a " +
+			"backup every night, add backup = sftp://USER@HOST/FOLDER to the environment. A backup contains the " +
+			"volumes, the database dumps, the secrets and the state of the manager. See docs/guides/backups.md.",
 		Example: "  roboconf backup now -e prod\n  roboconf backup restore -e prod",
 	}
 
 	cmd.AddCommand(nowCommand(s, h), listCommand(s, h), restore, fetchCommand(s, h), keyCommand(s, h))
 
 	for _, sub := range cmd.Commands() {
-		sub.Flags().String("site", "", "the folder of the application; by default the current one")
+		sub.Flags().String("site", "", "folder of the application (default: this folder)")
 		if sub.Name() != "now" && sub.Name() != "key" {
-			sub.Flags().Bool("direct", false, "read the backups on this host, not on the server")
+			sub.Flags().Bool("direct", false, "read the backups from this computer instead of through the server")
 		}
 	}
 
@@ -100,9 +100,10 @@ func (x Server) printProgress(r api.Report) error {
 // It prints the progress, and what the backup lacks.
 func nowCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
-		Use:     "now",
-		Short:   "Make a backup at once",
-		Long:    "Makes a backup as the schedule does. Machines with data are paused for a moment; requests wait.",
+		Use:   "now",
+		Short: "Create a backup now",
+		Long: "Creates a backup immediately, in the same way as the nightly one. Services that store data are " +
+			"paused briefly, and requests wait until they resume.",
 		Example: "  roboconf backup now -e prod",
 		Args:    cli.ExactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -122,7 +123,7 @@ func nowCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			x.OfferKey(ctx)
 			st, err := x.Status(ctx)
 			if b := st.Backup; b != nil && len(b.Omitted) > 0 {
-				s.Print("the backup of %s is made, but lacks %s", x.Environment, i18n.Join("; ", b.Omitted...))
+				s.Print("the backup of %s was created, but is missing %s", x.Environment, i18n.Join("; ", b.Omitted...))
 			} else if err == nil {
 				s.Print("the backup of %s is complete", x.Environment)
 			}
@@ -138,7 +139,7 @@ func listCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list",
 		Short:   "List the backups",
-		Long:    "Lists the backups of an environment, the oldest first.",
+		Long:    "Lists the backups of an environment, oldest first.",
 		Example: "  roboconf backup list -e prod",
 		Args:    cli.ExactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -171,7 +172,7 @@ func listCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 // before which the data started empty again.
 func writeList(s cli.Streams, list []api.DataBackup) error {
 	if len(list) == 0 {
-		s.Notify("there is no backup yet")
+		s.Notify("there are no backups yet")
 	}
 
 	w := tabwriter.NewWriter(s.Out, 0, 0, 2, ' ', 0)
@@ -181,10 +182,10 @@ func writeList(s cli.Streams, list []api.DataBackup) error {
 			float64(b.Bytes)/(1<<20), b.Host)
 
 		if n > 0 && !seen[b.Series] {
-			fmt.Fprint(w, "\t", s.Text("data have started empty before this one"))
+			fmt.Fprint(w, "\t", s.Text("some data was reset to empty before this backup"))
 		}
 		if b.Incomplete {
-			fmt.Fprint(w, "\t", s.Text("lacks data that were only in memory"))
+			fmt.Fprint(w, "\t", s.Text("missing data that was only in memory"))
 		}
 
 		seen[b.Series] = true
@@ -199,14 +200,14 @@ func writeList(s cli.Streams, list []api.DataBackup) error {
 func fetchCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
 		Use:   "fetch FILE [ID]",
-		Short: "Copy a backup to a file of this host",
-		Long: "Writes a backup, by default the latest, to a new file: a tar archive with gzip. It has all data and\n" +
-			"secrets, and is not encrypted. roboconf backup restore --file reads it.",
+		Short: "Download a backup to a file",
+		Long: "Downloads a backup, by default the latest one, to a new file in tar.gz format. The file contains all " +
+			"data and secrets, and is not encrypted. To restore it, use roboconf backup restore --file.",
 		Example: "  roboconf backup fetch ~/shop.tar.gz -e prod",
 		Args:    cli.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if _, err := os.Lstat(args[0]); err == nil {
-				return i18n.Errorf("%s exists; give the name of a new file", args[0])
+				return i18n.Errorf("%s already exists; choose another file name", args[0])
 			}
 
 			x, err := Connect(cmd, s, h)
@@ -214,7 +215,7 @@ func fetchCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				err = x.Fetch(cmd.Context(), strings.Join(args[1:], ""), args[0])
 			}
 			if err == nil {
-				s.Print("%s has all data and secrets of %s, and is not encrypted", args[0], x.Environment)
+				s.Print("%s contains all data and secrets of %s, and is not encrypted", args[0], x.Environment)
 			}
 
 			return err

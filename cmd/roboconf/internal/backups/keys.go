@@ -25,9 +25,10 @@ import (
 func keyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	forSSH := false
 	cmd := &cobra.Command{
-		Use:     "key",
-		Short:   "Print the key of the backups",
-		Long:    "Prints the key that encrypts the backups. A new server needs it for a restore, so keep it elsewhere.",
+		Use:   "key",
+		Short: "Print the encryption key of the backups",
+		Long: "Prints the key that encrypts the backups. You need it to restore them on a new server, so keep a " +
+			"copy somewhere other than this server.",
 		Example: "  roboconf backup key -e prod",
 		Args:    cli.ExactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -52,7 +53,7 @@ func keyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		},
 	}
 
-	cmd.Flags().BoolVar(&forSSH, "ssh", false, "print the line for authorized_keys of the SFTP host instead")
+	cmd.Flags().BoolVar(&forSSH, "ssh", false, "print the line to add to authorized_keys on the SFTP host instead")
 	return cmd
 }
 
@@ -94,7 +95,7 @@ func (x Server) OfferKey(ctx context.Context) {
 	switch a, err := x.requestAccess(ctx, api.BackupAccessRequest{}); {
 	case err != nil || a.KeyGiven:
 	case cli.CanAsk(s) && cli.IsTerminal(s.Err) && os.Getenv("CI") == "":
-		_ = x.showKey(ctx, s.Err, s.Text("the key of the backups of %s: %s", x.Environment, a.Key))
+		_ = x.showKey(ctx, s.Err, s.Text("backup key for %s: %s", x.Environment, a.Key))
 	default:
 		s.Notify(offsite.KeyReminder(x.Environment))
 	}
@@ -115,10 +116,12 @@ func (x Server) Admit(ctx context.Context, progress func(i18n.Text)) {
 
 	added, err := p.authorize(ctx, a.AuthorizedKey)
 	if err != nil {
-		progress(i18n.Textf("your sftp cannot admit the server to %s (%v); .ssh/authorized_keys there needs this line:\n%s",
+		progress(i18n.Textf("could not give the server access to %s with sftp (%v); add this line to "+
+			".ssh/authorized_keys there:\n"+
+			"%s",
 			p.Address, err, a.AuthorizedKey))
 	} else if added {
-		progress(i18n.Textf("the server may now use SFTP as %s@%s", p.User, p.Host))
+		progress(i18n.Textf("the server now has SFTP access as %s@%s", p.User, p.Host))
 	}
 }
 
@@ -146,10 +149,10 @@ func (x Server) withKey(ctx context.Context, request func(key string) error) err
 	if !errors.Is(err, api.ErrBackupKey) {
 		return err
 	} else if !asks || key != "" {
-		return i18n.Errorf("%w; set %s to the key of the server that made them", err, KeyVariable)
+		return i18n.Errorf("%w; set %s to the backup key of the server that created them", err, KeyVariable)
 	}
 
-	if key, err = cli.ReadSecret(ctx, x.Streams, x.Streams.Text("Key of the backups")); err != nil {
+	if key, err = cli.ReadSecret(ctx, x.Streams, x.Streams.Text("Backup key")); err != nil {
 		return err
 	}
 

@@ -99,7 +99,7 @@ type fixedFinding struct {
 }
 
 // errFilesChanged reports that another program changed files, so the fixes must be computed again.
-var errFilesChanged = i18n.Errorf("files changed meanwhile")
+var errFilesChanged = i18n.Errorf("the files changed while they were being fixed")
 
 // findProtectedFiles marks read-only files, and model files whose encoding is unknown, as protected.
 func (m *fixer) findProtectedFiles() {

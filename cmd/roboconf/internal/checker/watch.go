@@ -51,7 +51,7 @@ func Difference(lang diag.Language, before, after []Result) string {
 	}
 
 	if fixed == 0 && came == 0 {
-		return locale.In(lang, "same findings, at other places")
+		return locale.In(lang, "same findings, in different places")
 	}
 
 	return locale.In(lang, "fixed %d, new %d", fixed, came)

@@ -49,7 +49,7 @@ func (h Host) tryAgent(ctx context.Context, e Engine) (t agentTrial) {
 	return t
 }
 
-const withoutEngineText i18n.Text = "not tried, because that needs a container engine"
+const withoutEngineText i18n.Text = "not tested, because that needs a container engine"
 
 // requirement returns the result of the trial as the check "agent".
 func (t agentTrial) requirement() api.Requirement {
@@ -83,11 +83,11 @@ func (h Host) checkBroker(ctx context.Context, t agentTrial) api.Requirement {
 
 	switch {
 	case t.agent == nil || t.err != nil:
-		n.Found = "the built-in broker can listen; it was not tried from a container"
+		n.Found = "the built-in broker can listen; it was not tested from a container"
 	case t.isolationReason != "":
 		return h.checkSidecarBroker(ctx, t)
 	default:
-		n.Found = "a container reaches this host, where the built-in broker runs"
+		n.Found = "containers can reach the built-in broker on this host"
 	}
 
 	if _, err := rabbit.Find(); err == nil {
@@ -138,22 +138,23 @@ func (h Host) checkPackages(ctx context.Context, e Engine) api.Requirement {
 
 	switch {
 	case at >= 0:
-		n.Found, err = i18n.Textf("a container of %s reaches a mirror", images[at]), e.TryMirrors(ctx, images[at])
+		n.Found, err = i18n.Textf("a container based on %s can reach a package mirror",
+			images[at]), e.TryMirrors(ctx, images[at])
 	case apt.Release != "": // the packages of this host can replace a registry
-		n.Found = "this host reaches a mirror; no image exists yet to try that from a container"
+		n.Found = "this host can reach a package mirror; there is no image yet to test that from a container"
 		if servers := online.Servers(apt.Sources()...); !h.isOnline(ctx, servers) {
 			err = docker.ErrUnreachable
 		}
 	default:
-		n.Found = i18n.Textf("the registry has %s; the first start pulls it", base.On.Tag)
+		n.Found = i18n.Textf("%s is in the registry, and will be pulled on first start", base.On.Tag)
 		err = e.TryRegistry(ctx, base.On.Tag)
 	}
 
 	if errors.Is(err, errors.ErrUnsupported) {
 		n.Unchecked = true
-		n.Found = "not tried, because there is no image yet; the first start builds it, and so does roboconf image build"
+		n.Found = "not tested, because there is no image yet; it is built on first start, or by roboconf image build"
 	} else if err != nil && h.HasKit {
-		n.Found = "no mirror answers; what your kit has brought needs none"
+		n.Found = "no package mirror responds, but the contents of your kit work without one"
 	} else if err != nil {
 		n.Problem = i18n.FromError(err)
 		n.Found = ""

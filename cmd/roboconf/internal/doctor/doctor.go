@@ -101,9 +101,9 @@ func (h Host) checkTerminal() api.Requirement {
 	w, height, ok := h.terminalSize()
 	switch {
 	case !ok:
-		n.Found = "this is not a terminal; commands do not need one"
+		n.Found = "this is not a terminal; commands work without one"
 	case w < 60 || height < 15:
-		n.Problem = i18n.Textf("its size is %d by %d; the workbench needs 60 by 15", w, height)
+		n.Problem = i18n.Textf("the window is %d by %d; the workbench needs at least 60 by 15", w, height)
 		n.Fix = "enlarge the window, or use a smaller font"
 	case theme.Choose(h.getenv, true).Glyphs().H == theme.Basic().H:
 		n.Problem = "it shows only ASCII characters, so borders and symbols are simplified"

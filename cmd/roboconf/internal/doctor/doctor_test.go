@@ -108,12 +108,12 @@ func TestWhatAContainerFindsIsReported(t *testing.T) {
 		want   string
 	}{
 		{fakeEngine{apart: "a firewall"}, broker, true, "beside the machines: a firewall"},
-		{fakeEngine{agent: failed}, broker, true, "not tried"},
+		{fakeEngine{agent: failed}, broker, true, "not tested"},
 		{fakeEngine{agent: failed}, agent, false, "it failed"},
 		{fakeEngine{mirrors: failed}, packages, false, "it failed"},
-		{fakeEngine{empty: true}, packages, true, "pulls"},
+		{fakeEngine{empty: true}, packages, true, "will be pulled"},
 		{fakeEngine{empty: true, registry: failed}, packages, false, "it failed"},
-		{fakeEngine{empty: true, registry: errors.ErrUnsupported}, packages, true, "not tried"},
+		{fakeEngine{empty: true, registry: errors.ErrUnsupported}, packages, true, "not tested"},
 	} {
 		h := goodHost(t)
 		h.connectEngine = func(context.Context) (Engine, error) { return c.engine, nil }
@@ -143,7 +143,7 @@ func TestAKitNeedsNoMirror(t *testing.T) {
 	h.HasKit = true
 
 	n := h.checkPackages(t.Context(), fakeEngine{mirrors: docker.ErrUnreachable})
-	if !n.Fine() || !strings.Contains(n.Found.String(), "no mirror answers") {
+	if !n.Fine() || !strings.Contains(n.Found.String(), "no package mirror responds") {
 		t.Errorf("%+v", n)
 	}
 }

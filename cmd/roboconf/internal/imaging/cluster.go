@@ -50,8 +50,8 @@ func prepareExactly(
 	ctx context.Context, e *docker.Engine, name string, image docker.Image, progress func(i18n.Text),
 ) (tag string, err error) {
 	if tag, err = e.Prepare(ctx, image, progress); err == nil && tag != image.Tag {
-		err = i18n.Errorf("%s is not pushed, because it must have %s; pull or load the image of that release, "+
-			"or change %s", name, image.System().String(), debian.Key)
+		err = i18n.Errorf("%s was not pushed, because it must be based on %s; pull or load the image of that "+
+			"release, or change %s", name, image.System().String(), debian.Key)
 	}
 	return tag, err
 }
@@ -90,7 +90,7 @@ func checkProcessor(ctx context.Context, e imageFinder, tag string, processors [
 		}
 	}
 
-	return i18n.Errorf("%s is not pushed, because the nodes have another processor, %s; "+
-		"build with an engine that has it, by DOCKER_HOST=ssh://USER@HOST, or give a component platform = linux/%s",
+	return i18n.Errorf("%s was not pushed, because the nodes have a different architecture, %s; build on an engine "+
+		"with that architecture (DOCKER_HOST=ssh://USER@HOST), or set a component to platform = linux/%s",
 		tag, strings.Join(processors, ", "), processors[0])
 }

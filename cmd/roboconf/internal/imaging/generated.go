@@ -63,7 +63,7 @@ func CollectGenerated(
 			err = g.collect(ctx, began)
 		}
 		if err != nil && !errors.Is(err, errNoContainers) {
-			s.Notify("files that the command has written may be only in the container: %s", err)
+			s.Notify("files written by the command may exist only in the container: %s", err)
 		}
 	}
 }
@@ -158,7 +158,7 @@ func createSource(project, name string, f patch.File) (created bool, err error) 
 		if has, err := root.ReadFile(name); err != nil || bytes.Equal(has, f.Content) {
 			return false, err
 		}
-		return false, i18n.Errorf("the project has another version")
+		return false, i18n.Errorf("the project has a different version")
 	} else if err != nil {
 		return false, err
 	}

@@ -30,10 +30,10 @@ import (
 func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "image",
-		Short: "Build, list, save, load and push the images of machines",
-		Long: "Machines that are containers (handler = docker) use images with the Debian packages that they need. " +
-			"These images are built\n" +
-			"when the application starts. With these commands you can build them earlier, or copy them to a host without network.",
+		Short: "Manage container images",
+		Long: "Machines that are containers (handler = docker) run images that contain the Debian packages they " +
+			"need. These images are built automatically when the application starts. Use these commands to build " +
+			"them in advance, or to copy them to a host that has no network access.",
 		Example: "  roboconf image build\n  roboconf image list",
 		Args:    cobra.NoArgs,
 	}
@@ -58,13 +58,12 @@ func buildCommand(s cli.Streams) *cobra.Command {
 	var clean bool
 	cmd := &cobra.Command{
 		Use:   "build [DIR]",
-		Short: "Build the images for the machines of an application",
-		Long: "Builds the images for the machines of an application, from docker.image and machine.packages " +
-			"in its targets and data.machine.packages\n" +
-			"of its instances. With --packages, builds one image with these packages. Existing images are kept; " +
-			"--clean rebuilds everything, on a\n" +
-			"base image that contains nothing of this host.\n" +
-			"Prints the tags.",
+		Short: "Build the images of an application",
+		Long: "Builds the images that the machines of an application need, and prints their tags. The images are " +
+			"defined by docker.image and machine.packages in the targets, and by data.machine.packages in the " +
+			"instances. With --packages, it builds a single image with those packages instead.\n\n" +
+			"Existing images are reused. --clean rebuilds all of them, on a base image that contains nothing from " +
+			"this computer.",
 		Example: "  roboconf image build\n  roboconf image build --packages haproxy,tomcat10",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -183,7 +182,7 @@ func CheckImagesTrusted(s cli.Streams, dir string) error {
 	folder := trust.Folder(dir)
 	missing, err := store.Missing(folder, platform.Uses(app, targets, container.ImageUses))
 	if err == nil && len(missing) > 0 {
-		err = i18n.Errorf("%w; roboconf trust add %s allows it", &trust.Needed{Folder: folder, Uses: missing},
+		err = i18n.Errorf("%w; to allow it, run roboconf trust add %s", &trust.Needed{Folder: folder, Uses: missing},
 			shellword.File(dir))
 	}
 
@@ -195,8 +194,8 @@ func listCommand(s cli.Streams) *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:     "list",
-		Short:   "List the images built for machines",
-		Example: "  roboconf image list --format json",
+		Short:   "List the images that roboconf has built",
+		Example: "  roboconf image list --json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			write := map[string]func(cli.Streams, []docker.PreparedImage) error{
@@ -233,9 +232,10 @@ func writeImages(s cli.Streams, list []docker.PreparedImage) error {
 // engine into one file.
 func saveCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
-		Use:     "save FILE [DIR]",
-		Short:   "Save the images of an application to a file",
-		Long:    "Saves the images for the machines of an application to one compressed file, for hosts without network.",
+		Use:   "save FILE [DIR]",
+		Short: "Save the images of an application to a file",
+		Long: "Saves the images of an application to one compressed file, which you can load on a host that has " +
+			"no network access.",
 		Example: "  roboconf image save lamp.tar.gz",
 		Args:    cli.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -251,7 +251,8 @@ func saveCommand(s cli.Streams) *cobra.Command {
 					if err != nil {
 						return err
 					} else if tag != "" && tag != i.Tag {
-						s.Notify("%s is saved in place of %s, and serves only hosts with the system of this one",
+						s.Notify("%s is saved instead of %s, and only works on hosts with the same operating system "+
+							"as this one",
 							tag, i.Tag)
 					}
 					tags = append(tags, cmp.Or(tag, i.Tag))
@@ -271,7 +272,7 @@ func saveCommand(s cli.Streams) *cobra.Command {
 func loadCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:     "load FILE",
-		Short:   "Load images from a file written by save",
+		Short:   "Load images from a file created by image save",
 		Example: "  roboconf image load lamp.tar.gz",
 		Args:    cli.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -299,7 +300,7 @@ func loadCommand(s cli.Streams) *cobra.Command {
 func removeCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:     "remove TAG...",
-		Short:   "Remove images built for machines",
+		Short:   "Remove images that roboconf has built",
 		Example: "  roboconf image remove roboconf/machine:haproxy_tomcat10",
 		Args:    cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -32,10 +32,11 @@ import (
 func pushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
 		Use:   "push ENVIRONMENT [DIR]",
-		Short: "Push the images of an application to the registry of a cluster",
-		Long: "Builds the images of the machines on this host, with their packages, and pushes them to engine.registry of\n" +
-			"the environment. Machines of Kubernetes and Swarm then start without installing packages.\n" +
-			"It runs docker push, so the logins of docker apply. Prints the names of the images.",
+		Short: "Push the images of an application to a registry",
+		Long: "Builds the images on this computer, including their packages, pushes them to the registry of the " +
+			"environment (engine.registry), and prints their names. Containers on Kubernetes and Swarm can then " +
+			"start without installing packages.\n\n" +
+			"The command runs docker push, so it uses the credentials from docker login.",
 		Example:           "  roboconf image push prod",
 		Args:              cli.RangeArgs(1, 2),
 		ValidArgsFunction: appdir.CompleteEnvironmentName,
@@ -53,9 +54,8 @@ func pushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 			images := cluster.Images(e.Target, t)
 			if len(images) == 0 {
-				return i18n.Errorf("no machine of %s gets its image from a registry; "+
-					"set engine.registry in its target, "+
-					"in place of engine.image", e.Name)
+				return i18n.Errorf("no machine of %s gets its image from a registry; set engine.registry instead of "+
+					"engine.image in its target", e.Name)
 			}
 
 			ctx := cmd.Context()

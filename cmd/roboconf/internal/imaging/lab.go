@@ -59,7 +59,7 @@ type lab struct {
 	engine *docker.Engine // nil until it is needed
 }
 
-var errNoContainers = i18n.Errorf("the machines of this lab run no images")
+var errNoContainers = i18n.Errorf("the machines of this lab do not run container images")
 
 // connectEngine returns the engine of the application with the given name. It connects on the first call.
 func (l *lab) connectEngine(ctx context.Context, name string) (*docker.Engine, error) {

@@ -20,7 +20,7 @@ func (b Build) Resend(ctx context.Context, images []api.PlanImage) (bool, error)
 		err := b.sendIfMissing(ctx, image.Name, image.ID, func(e *docker.Engine, _ string) (bool, error) {
 			there, err := e.Has(ctx, image.ID)
 			if there {
-				b.Progress(i18n.Textf("the server no longer has %s, so it is sent again", image.Name))
+				b.Progress(i18n.Textf("the server no longer has %s; sending it again", image.Name))
 			}
 
 			return there, err

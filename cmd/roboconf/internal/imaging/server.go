@@ -47,14 +47,15 @@ func (b Build) chooseEngineForServer(ctx context.Context) (from docker.Discovery
 		return err
 	})
 
-	reason := i18n.Textf("it has the processor %s, and this host %s", theirs, own)
+	reason := i18n.Textf("its architecture is %s, while this host's is %s", theirs, own)
 	if err != nil {
 		reason = i18n.FromError(err)
 	} else if own == theirs || theirs == "" {
 		return from, true, nil
 	}
 
-	b.Progress(i18n.Textf("the server builds the images, so they are not those of the lab: %s", reason))
+	b.Progress(i18n.Textf("the images are built on the server, so they are not the ones that you ran locally: %s",
+		reason))
 	from.Known, err = b.To.Remote.Engine(ctx)
 	from.Env = func(string) string { return "" }
 
@@ -133,8 +134,8 @@ func (b Build) sendImages(ctx context.Context) error {
 		err := b.sendIfMissing(ctx, name, id, func(e *docker.Engine, processor string) (bool, error) {
 			o, err := e.Outline(ctx, id, platform)
 			if err == nil && o.Processor != processor {
-				err = i18n.Errorf("it is for the processor %s, and the server has %s; "+
-					"remove the key platform, or push over SSH so that the server builds", o.Processor, processor)
+				err = i18n.Errorf("it is built for %s, but the server's architecture is %s; remove the platform key, "+
+					"or deploy over SSH to build on the server", o.Processor, processor)
 			}
 			return true, err
 		})
@@ -184,7 +185,7 @@ func (b Build) sendIfMissing(
 	}
 
 	if err != nil {
-		return i18n.Errorf("send the image of %s: %w; nothing that runs was changed", label, err)
+		return i18n.Errorf("send the image of %s: %w; the running services were not changed", label, err)
 	}
 
 	return nil

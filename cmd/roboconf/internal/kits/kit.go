@@ -12,7 +12,7 @@ import (
 
 // Command returns roboconf kit.
 func Command(s cli.Streams, h *reach.Host) *cobra.Command {
-	cmd := &cobra.Command{Use: "kit", Short: "Bring programs, exercises and images to a room without network"}
+	cmd := &cobra.Command{Use: "kit", Short: "Prepare a classroom that has no network access"}
 	cmd.AddCommand(makeCommand(s, h), loadCommand(s, h), removeCommand(s))
 	return cmd
 }
@@ -23,10 +23,10 @@ func makeCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var o makeOptions
 	cmd := &cobra.Command{
 		Use:   "make FILE",
-		Short: "Write one file with programs, exercises and images",
-		Long: "Writes a kit with all that the course needs, and with the samples, packages\n" +
-			"and projects that you name. It builds or pulls the images that are missing.\n" +
-			"The kit is for engines with the processor of yours.",
+		Short: "Bundle programs, exercises and images into one file",
+		Long: "Creates a kit: one file with everything that the course needs, plus the samples, packages and " +
+			"projects that you name. Missing images are built or pulled first.\n\n" +
+			"The kit only works with container engines that have the same CPU architecture as yours.",
 		Example: "  roboconf kit make workshop.kit\n  roboconf kit make small.kit --without storm\n" +
 			"  roboconf kit make shop.kit --course none --project shop --package redis",
 		Args: cli.ExactArgs(1),
@@ -36,10 +36,10 @@ func makeCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&o.course, "course", "", "a file or folder with your own exercises, or none")
 	f.StringSliceVar(&o.without, "without", nil, "leave out the images of these exercises")
-	f.StringSliceVar(&o.samples, "sample", nil, "add the images of these samples, or of all")
-	f.StringSliceVar(&o.packages, "package", nil, "add the images of these packages, or of all")
-	f.StringArrayVar(&o.projects, "project", nil, "add the files and the images of a project")
-	f.StringArrayVar(&o.programs, "program", nil, "add the roboconf of another system, such as macOS")
+	f.StringSliceVar(&o.samples, "sample", nil, "include the images of these samples, or all")
+	f.StringSliceVar(&o.packages, "package", nil, "include the images of these packages, or all")
+	f.StringArrayVar(&o.projects, "project", nil, "include the files and images of this project")
+	f.StringArrayVar(&o.programs, "program", nil, "include the roboconf executable for another system, such as macOS")
 
 	return cmd
 }
@@ -51,8 +51,8 @@ func loadCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "load FILE",
 		Short: "Load the images, exercises and projects of a kit",
-		Long: "Checks a kit, gives the engine the images that it lacks, and unpacks projects\n" +
-			"and exercises. Files that exist are never replaced.",
+		Long: "Verifies a kit, loads the missing images into the container engine, and unpacks the projects and " +
+			"exercises. Existing files are never overwritten.",
 		Example: "  roboconf kit load workshop.kit",
 		Args:    cli.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -65,7 +65,7 @@ func loadCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		},
 	}
 
-	cmd.Flags().StringVar(&into, "into", ".", "the folder for projects and exercises")
+	cmd.Flags().StringVar(&into, "into", ".", "folder to unpack the projects and exercises into")
 	return cmd
 }
 
@@ -74,9 +74,10 @@ func loadCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func removeCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "remove",
-		Short: "Make builds download their dependencies again",
-		Long: "Removes the build steps of all kits from the engine, for all its users.\n" +
-			"Your files, your deployments and the images of machines stay.",
+		Short: "Remove the cached build steps of all kits",
+		Long: "Removes the cached build steps of all kits from the container engine, so that builds download their " +
+			"dependencies again. This affects all users of the engine. Your files, your deployments and the images " +
+			"of machines are kept.",
 		Example: "  roboconf kit remove",
 		Args:    cli.ExactArgs(0),
 		RunE: func(cmd *cobra.Command, _ []string) error {

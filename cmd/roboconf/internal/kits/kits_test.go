@@ -130,7 +130,7 @@ func TestLoadingKeepsWhatTheUserHas(t *testing.T) {
 	}
 
 	e.absent = docker.ErrNoEngine
-	load("no image is loaded")
+	load("no images were loaded")
 	must(t, os.WriteFile(filepath.Join(dir, "shop/app"), []byte("mine"), 0o600))
 	e.absent = nil
 	e.images = map[string]string{"roboconf/machine:a": "incomplete", "python:3": "mine"}

@@ -66,7 +66,7 @@ func openKit(file string) (*os.File, *kitfile.Kit, error) {
 // load verifies a kit, imports the images that the engine lacks, unpacks the projects and exercises, and records them.
 // Without an engine, it only unpacks.
 func (l loader) load(ctx context.Context, file string) error {
-	refuse := func(err error) error { return i18n.Errorf("%s is not loaded: %w", file, err) }
+	refuse := func(err error) error { return i18n.Errorf("%s was not loaded: %w", file, err) }
 
 	f, k, err := openKit(file)
 	if err != nil {
@@ -97,8 +97,8 @@ func (l loader) load(ctx context.Context, file string) error {
 	}
 
 	if engineErr != nil {
-		l.Print("no image is loaded: %s", engineErr)
-		l.Print("simulations and their exercises work; load the kit again once an engine runs")
+		l.Print("no images were loaded: %s", engineErr)
+		l.Print("simulations and their exercises still work; load the kit again when a container engine is running")
 	} else {
 		l.Print("images: %d loaded, %d already there", len(wanted), len(k.Images)-len(wanted))
 	}
@@ -115,8 +115,8 @@ const reservedBytes = 200 << 20
 // made without network and borrows the programs of the host.
 func chooseImages(ctx context.Context, e engine, x kitfile.Index) (wanted []kitfile.Image, err error) {
 	if processor, err := e.Processor(ctx); err != nil || processor != x.Processor {
-		return nil, cmp.Or(err, i18n.Errorf("its images are for %s, but this engine runs on %s; "+
-			"ask for a kit that was made with such an engine", x.Processor, processor))
+		return nil, cmp.Or(err, i18n.Errorf("its images are for %s, but this engine runs on %s; ask for a kit made "+
+			"for this architecture", x.Processor, processor))
 	}
 
 	for _, i := range x.Images {
@@ -140,7 +140,7 @@ func chooseImages(ctx context.Context, e engine, x kitfile.Index) (wanted []kitf
 
 	needed := uint64(2*totalImageSize(wanted) + reservedBytes) // the engine unpacks the archive first
 	if dir, free, known := e.Free(ctx); known && wanted != nil && free < needed {
-		return nil, i18n.Errorf("its images need %d MB in %s, which has %d MB free; make room there",
+		return nil, i18n.Errorf("its images need %d MB in %s, which has %d MB free; free up some space there",
 			needed/1e6, dir, free/1e6)
 	}
 
@@ -171,7 +171,8 @@ func (l loader) unpackEntries(k *kitfile.Kit, beforeCommit func() error) error {
 		} else if err != nil {
 			return err
 		} else {
-			l.Print("%s exists, and stays as it is; --into unpacks it elsewhere", filepath.Join(l.destDir, name))
+			l.Print("%s already exists and was left unchanged; use --into to unpack it elsewhere",
+				filepath.Join(l.destDir, name))
 		}
 	}
 
@@ -211,7 +212,7 @@ func (l loader) printNextSteps(x kitfile.Index) {
 			x.Version, l.version)
 	}
 
-	l.Print("Continue with:")
+	l.Print("Next steps:")
 	self, err := os.Executable()
 	if found, _ := exec.LookPath("roboconf"); err == nil && !appdir.SameFolder(found, self) {
 		l.Print("  %s", "export PATH="+shellword.Join(filepath.Dir(self))+`:"$PATH"`)

@@ -99,7 +99,7 @@ func checkOutput(file string) error {
 	if f, _, err := openKit(file); err == nil {
 		_ = f.Close() // it was only read
 	} else if errors.Is(err, kitfile.ErrNoKit) {
-		return i18n.Errorf("%s exists, and is not a kit; name a new file, such as workshop.kit", file)
+		return i18n.Errorf("%s already exists and is not a kit; choose another file name, such as workshop.kit", file)
 	}
 
 	probe, err := os.CreateTemp(filepath.Dir(file), ".roboconf-kit-")
@@ -249,7 +249,7 @@ func (m *kitMaker) chooseProject(ctx context.Context, dir string) error {
 	earlier, _ := filepath.Rel(root, filepath.Join(trust.Folder(filepath.Dir(m.file)), filepath.Base(m.file)))
 	left, err := copyProject(ctx, root, m.filesPath(name), filepath.ToSlash(earlier))
 	if left != nil {
-		m.warnings = append(m.warnings, i18n.Textf("left out of %s, as private: %s", name, strings.Join(left, ", ")))
+		m.warnings = append(m.warnings, i18n.Textf("private files left out of %s: %s", name, strings.Join(left, ", ")))
 	}
 
 	m.index.Projects = append(m.index.Projects, name)
@@ -289,7 +289,8 @@ func (m *kitMaker) collectImages(ctx context.Context, e *docker.Builder, subj su
 
 		if tag != i.Tag && into.Images[tag] == "" {
 			m.warnings = append(m.warnings,
-				i18n.Textf("%s is saved in place of %s, and serves only hosts with the system of this one", tag, i.Tag))
+				i18n.Textf("%s is saved instead of %s, and only works on hosts with the same operating system as "+
+					"this one", tag, i.Tag))
 		}
 
 		into.Images[docker.FamiliarName(tag)] = tag
@@ -305,7 +306,7 @@ func (m *kitMaker) collectImages(ctx context.Context, e *docker.Builder, subj su
 
 	for name := range into.Images {
 		if !docker.IsTag(name) {
-			return i18n.Errorf("only a registry can provide %s; name that image without its digest", name)
+			return i18n.Errorf("only a registry can provide %s; refer to that image without its digest", name)
 		}
 	}
 

@@ -189,7 +189,7 @@ func (n *imageNeeds) addApplication(dir, work string, shell func(string) (string
 	machines := container.Images(with.App, with.Targets)
 	if at := slices.IndexFunc(machines,
 		func(i docker.Image) bool { return i.UserBaseImage() == ofComponent }); at >= 0 {
-		return i18n.Errorf("a machine installs %s on the image of a component; install that in a Dockerfile",
+		return i18n.Errorf("a machine installs %s on top of a component's image; install it in a Dockerfile instead",
 			strings.Join(machines[at].Packages, ", "))
 	}
 

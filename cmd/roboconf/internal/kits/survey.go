@@ -137,7 +137,7 @@ func (s subject) findMissing(ctx context.Context, e *docker.Engine, work string)
 func WriteSurvey(s cli.Streams, list []Readiness) {
 	s = s.Cleaned()
 	s.Print("")
-	s.Print("Runs without network:")
+	s.Print("Works offline:")
 	s.Print("  %s", i18n.Text("simulations, and the exercises without containers"))
 	writeNames(s, list, true)
 
@@ -145,14 +145,14 @@ func WriteSurvey(s cli.Streams, list []Readiness) {
 		return
 	}
 
-	s.Print("May need a network, or a kit (roboconf kit load):")
+	s.Print("May need network access, or a kit (roboconf kit load):")
 	writeNames(s, list, false)
 
 	for _, r := range list {
 		if r.Problem != "" {
 			s.Print("    %s", i18n.Textf("%s: %s", r.Name, r.Problem))
 		} else if r.Kind == Project && !r.Runs {
-			s.Print("    %s", i18n.Textf("%s downloads for %s", r.Name, strings.Join(r.Lacks, ", ")))
+			s.Print("    %s", i18n.Textf("%s needs downloads for %s", r.Name, strings.Join(r.Lacks, ", ")))
 		}
 	}
 }

@@ -36,7 +36,7 @@ func (m *kitMaker) choosePrograms(files []string) error {
 	for _, file := range files {
 		info, err := buildinfo.ReadFile(file)
 		if err != nil || path.Base(info.Path) != string(linuxbin.Workbench) {
-			return i18n.Errorf("%s is not the program roboconf; name bin/roboconf of an unpacked release", file)
+			return i18n.Errorf("%s is not a roboconf executable; use bin/roboconf from an unpacked release", file)
 		}
 
 		settings := map[string]string{}
@@ -210,7 +210,7 @@ func (m *kitMaker) printSummary() {
 	}
 
 	file := shellword.File(filepath.Base(m.file))
-	m.Print("Students begin with:")
+	m.Print("Students start with:")
 	line(i18n.Raw("tar xf " + file + " " + kitfile.Programs))
 	line(i18n.Raw(programPath("") + " kit load " + file))
 

@@ -41,8 +41,8 @@ type backupOptions struct {
 // addFlags adds the file argument and the flags that backup and restore share to cmd, and returns cmd.
 func (o *backupOptions) addFlags(cmd *cobra.Command, s cli.Streams) *cobra.Command {
 	cmd.Args = cli.ExactArgs(1)
-	cmd.Flags().StringVar(&o.site, "site", "", "the application; by default the current folder")
-	cmd.Flags().StringVar(&o.passphraseFile, "passphrase-file", "", "a file with the passphrase of the backup")
+	cmd.Flags().StringVar(&o.site, "site", "", "folder of the application (default: this folder)")
+	cmd.Flags().StringVar(&o.passphraseFile, "passphrase-file", "", "read the passphrase of the backup from this file")
 	reach.AddEnvironmentFlag(s, cmd)
 	return cmd
 }
@@ -71,9 +71,10 @@ func backupCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	o := &backupOptions{}
 	return o.addFlags(&cobra.Command{
 		Use:   "backup FILE",
-		Short: "Write a backup of a running manager",
-		Long: "Writes the state, history, releases, files, secrets and tokens of a manager to a new file, while it runs.\n" +
-			"The file has credentials, and is only encrypted with --passphrase-file.",
+		Short: "Back up a running manager",
+		Long: "Saves the state, history, releases, files, secrets and tokens of a manager to a new file. The manager " +
+			"keeps running.\n\n" +
+			"The file contains credentials, and is not encrypted unless you use --passphrase-file.",
 		Example: "  roboconf manage backup shop.backup -e staging --passphrase-file ~/.phrase",
 		RunE:    func(cmd *cobra.Command, args []string) error { return o.writeBackup(cmd, s, h, args[0]) },
 	}, s)
@@ -82,7 +83,7 @@ func backupCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 // writeBackup downloads a backup of the manager into a new file, which is encrypted if a passphrase is given.
 func (o *backupOptions) writeBackup(cmd *cobra.Command, s cli.Streams, h *reach.Host, file string) error {
 	if _, err := os.Lstat(file); err == nil {
-		return i18n.Errorf("%s exists; give the name of a new file", file)
+		return i18n.Errorf("%s already exists; choose another file name", file)
 	}
 
 	passphrase, err := o.readPassphrase(cmd)
@@ -107,13 +108,13 @@ func (o *backupOptions) writeBackup(cmd *cobra.Command, s cli.Streams, h *reach.
 	}
 
 	if passphrase == "" {
-		s.Notify("the file has passwords and keys, and is not encrypted; --passphrase-file does that")
+		s.Notify("the file contains passwords and keys, and is not encrypted; use --passphrase-file to encrypt it")
 	}
 	if m.Immovable != "" {
 		s.Notify("it can only be restored with --without-machines: %s", m.Immovable)
 	}
 
-	_, err = fmt.Fprintln(s.Out, s.Clean(s.Text("%s has the backup of %s", file,
+	_, err = fmt.Fprintln(s.Out, s.Clean(s.Text("%s contains the backup of %s", file,
 		deployment.In(m.Application, m.Environment))))
 	return err
 }
@@ -138,18 +139,20 @@ func restoreManagerCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	o := &backupOptions{}
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
-		Short: "Start a manager from a backup, which takes over the running agents",
-		Long: "Restores a manager on this host, or on the one that the environment names now. It takes over hosts and machines\n" +
-			"of clouds that it reaches over SSH. No service is restarted, and a former manager ends. No deployment is replaced.\n" +
-			"If the folder of -C does not exist, it gets the files of the application from the backup.\n" +
+		Short: "Restore a manager and take over the running services",
+		Long: "Restores a manager from a backup, on this computer or on the host that the environment currently " +
+			"names. The new manager takes over the servers and cloud machines that it can reach over SSH. No service " +
+			"is restarted, and the previous manager exits. An existing deployment is never overwritten.\n\n" +
+			"If the folder given with -C does not exist, it is created with the application's files from the " +
+			"backup.\n\n" +
 			reach.ConfirmHelp +
-			"Exit code: 0 restored, 1 restored but not every agent answers, 2 an error.",
+			"\nExit code: 0 restored; 1 restored, but some agents do not respond; 2 the restore has failed.",
 		Example: "  roboconf manage restore shop.backup -C shop -e staging",
 		RunE:    func(cmd *cobra.Command, args []string) error { return o.restore(cmd, s, h, args[0]) },
 	}
 
 	cmd.Flags().BoolVar(&o.withoutMachines, "without-machines",
-		false, "take no machine over: nothing is deployed afterwards")
+		false, "do not take over any machines, so that nothing is deployed after the restore")
 	reach.AddConfirm(cmd)
 
 	return o.addFlags(cmd, s)
@@ -204,16 +207,16 @@ func (o *backupOptions) restore(cmd *cobra.Command, s cli.Streams, h *reach.Host
 	}
 
 	if reach.UsesLogin(deployment.In(dir, environment)) {
-		return i18n.Errorf("a restore needs the host of the new manager, " +
-			"but this application is reached with a token; " +
-			"log out or unset ROBOCONF_MANAGER, and name the host with manager = ssh://USER@HOST or run this there")
+		return i18n.Errorf("a restore needs access to the host of the new manager, but you are connected with a " +
+			"token; log out or unset ROBOCONF_MANAGER, then set manager = ssh://USER@HOST or run this command on " +
+			"that host")
 	}
 
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 		if err := b.writeFiles(dir); err != nil {
 			return i18n.Errorf("write the files of %s: %w", b.Application, err)
 		}
-		s.Notify("%s has the files of %s from the backup", dir, b.Application)
+		s.Notify("%s now contains the files of %s from the backup", dir, b.Application)
 	}
 
 	c, disconnect, err := connectForRestore(cmd.Context(), s, h, dir, environment)
@@ -334,22 +337,22 @@ func (b backupFile) reportRestored(
 		started[lifecycle.DeployedStarted], len(v.App.Statuses))))
 
 	if selector := appdir.SelectorOf(dir, b.Environment); b.Environment == "" {
-		s.Notify("%s deploys it", selector.Command("up"))
+		s.Notify("to deploy it, run %s", selector.Command("up"))
 	} else {
-		s.Notify("push your current files next; %s shows what differs", selector.Command("plan"))
+		s.Notify("next, deploy your current files; %s shows what would change", selector.Command("plan"))
 	}
 
 	if root, err := deployment.Root(os.Getenv); err == nil && b.Environment != "" {
 		e, _ := environment.Open(dir, b.Environment) // the restore has already read it
 		if f, err := h.At(root).Find(deployment.In(dir, b.Environment)); err == nil &&
 			e.Manager != (environment.Host{}) {
-			s.Notify("commands of this host reach the new manager after you delete the state of the former one: %s",
+			s.Notify("to reach the new manager from this host, first delete the state of the previous one: %s",
 				f.Dir)
 		}
 	}
 
 	if silent := v.App.SilentMachines(); silent != nil {
-		s.Notify("the agents of %s have not answered, so their states are those of the backup",
+		s.Notify("the agents of %s have not responded, so their states come from the backup",
 			strings.Join(silent, ", "))
 		return cli.ErrProblems
 	}

@@ -23,13 +23,17 @@ func BindCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:   "bind [APPLICATION [PREFIX [OTHER...]]]",
-		Short: "Let an application import variables of others",
-		Long: "An application can import variables that others export: \"external PREFIX.variable\" in its graph, " +
-			"and exports-prefix = PREFIX in\n" +
-			"the descriptor of the other one. Both must run in one deployment, see roboconf up --domain. This command binds them.\n" +
-			"Without OTHER it takes the only application that exports the prefix. Without PREFIX it lists what is imported.",
-		Example: "  roboconf new lamp --from lamp\n  roboconf up --domain demo lamp\n" +
-			"  roboconf up --domain demo shop\n  roboconf bind shop Lamp",
+		Short: "Connect an application to other applications",
+		Long: "Binds an application to others, so that it can import the variables that they export. The importing " +
+			"application declares \"external PREFIX.variable\" in its graph, and the exporting one sets " +
+			"exports-prefix = PREFIX in its descriptor. Both must run in the same shared deployment; see roboconf up " +
+			"--domain.\n\n" +
+			"You can leave out OTHER if only one application exports the prefix. Without PREFIX, the command lists " +
+			"the imports.",
+		Example: "  roboconf new lamp --from lamp\n" +
+			"  roboconf up -d --domain demo lamp\n" +
+			"  roboconf up -d --domain demo shop\n" +
+			"  roboconf bind shop Lamp",
 		ValidArgsFunction: func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			return completeBindArguments(cmd.Context(), h, args), cobra.ShellCompDirectiveNoFileComp
 		},
@@ -58,7 +62,7 @@ func BindCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			}
 
 			if none {
-				s.Notify("%s gets %s from nobody now", d.Name, args[1])
+				s.Notify("%s no longer gets %s from any application", d.Name, args[1])
 			} else {
 				s.Notify("%s gets %s from %s", d.Name, args[1], strings.Join(to, ", "))
 			}
@@ -67,7 +71,7 @@ func BindCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		},
 	}
 
-	cmd.Flags().BoolVar(&none, "none", false, "end the binding")
+	cmd.Flags().BoolVar(&none, "none", false, "remove the binding")
 	cmd.Flags().StringVar(&format, "format", "text", "of the list: text or json")
 	return cmd
 }
@@ -101,7 +105,7 @@ func findOnlyExporter(ctx context.Context, d reach.Deployed, prefix string) ([]s
 		return nil, i18n.Errorf("bind %s of %s: it imports nothing from other applications", prefix, d.Name)
 	}
 
-	return nil, i18n.Errorf("bind %s of %s: it does not import that, but %s", prefix, d.Name,
+	return nil, i18n.Errorf("bind %s of %s: it does not import that prefix; it imports %s", prefix, d.Name,
 		strings.Join(imported, ", "))
 }
 
@@ -137,7 +141,7 @@ func listBindings(ctx context.Context, s cli.Streams, h *reach.Host, args []stri
 	}
 
 	if len(all) == 0 {
-		s.Notify("no application here imports variables of others")
+		s.Notify("no application here imports variables from another one")
 		return nil
 	}
 

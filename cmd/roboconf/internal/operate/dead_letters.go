@@ -30,9 +30,9 @@ func LettersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dead-letters",
 		Short: "Manage messages that could not be processed",
-		Long: "A message that its receiver could not read, or that the broker gave up on, becomes a dead letter. " +
-			"The reason is kept with it.\n" +
-			"Up to 10,000 dead letters are kept, for 7 days. You can list, show, replay and delete them.",
+		Long: "A message becomes a dead letter when its receiver cannot read it, or when the broker gives up on " +
+			"delivering it. Up to 10,000 dead letters are kept for 7 days, each with the reason. You can list, show, " +
+			"replay and delete them.",
 		Args: cobra.NoArgs,
 	}
 
@@ -49,7 +49,7 @@ func LettersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		},
 	}
 
-	list.Flags().IntVar(&o.limit, "most", 100, "maximum number to list")
+	list.Flags().IntVar(&o.limit, "most", 100, "maximum number of dead letters to list")
 
 	show := &cobra.Command{
 		Use:   "show REF...",
@@ -61,7 +61,7 @@ func LettersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 
 	cmd.AddCommand(list, show,
-		o.changeCommand(s, h, "replay", "Publish dead letters again to their original destination"),
+		o.changeCommand(s, h, "replay", "Resend dead letters to their original receivers"),
 		o.changeCommand(s, h, "purge", "Delete dead letters"))
 	return cmd
 }
@@ -80,7 +80,7 @@ func (o *deadLettersOptions) changeCommand(s cli.Streams, h *reach.Host, do, sho
 		},
 	}
 
-	cmd.Flags().BoolVar(&all, "all", false, "all dead letters")
+	cmd.Flags().BoolVar(&all, "all", false, "select all dead letters")
 	return cmd
 }
 

@@ -24,15 +24,15 @@ func DoctorCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var format, at string
 	cmd := &cobra.Command{
 		Use:   "doctor [DIR]",
-		Short: "Check whether this host has everything that the workbench needs",
-		Long: "Checks the terminal, the container engine, the broker, the package sources, the disk and the agent.\n" +
-			"For each problem it prints a solution. It tries them in containers, which it removes.\n" +
-			"Simulations need none of this. It also lists what runs without network.\n" +
-			"With -e it checks an environment instead: hosts, accounts, images, sizes, quotas. If its manager is " +
-			"on another host, the checks\n" +
-			"run there, with the files and the access to hosts that a push gives it; both are taken back unless the " +
-			"application is deployed.\n" +
-			"Exit code: 0 no problem, 1 problems found.",
+		Short: "Check this computer or an environment for problems",
+		Long: "Checks the terminal, the container engine, the broker, the package mirrors, the disk and the agent, " +
+			"and suggests a fix for each problem. Some checks run in temporary containers, which are removed " +
+			"afterwards. It also lists what can run offline. Simulations work even if these checks fail.\n\n" +
+			"With -e, it checks an environment instead: its hosts, accounts, images, machine sizes and quotas. If " +
+			"the manager of the environment is on another host, the checks run there. That host gets the same files " +
+			"and the same access to other hosts as for a deployment. Both are removed afterwards, unless the " +
+			"application is deployed.\n\n" +
+			"Exit code: 0 no problems; 1 problems were found.",
 		Example: "  roboconf doctor\n  roboconf doctor --json\n  roboconf doctor -e staging",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -83,7 +83,7 @@ func DoctorCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 
 	cli.FormatFlag(cmd, &format, "text or json (one object)", "text", "json")
-	cmd.Flags().StringVar(&at, "at", "", "the environment to check, see roboconf push")
+	cmd.Flags().StringVar(&at, "at", "", "environment to check; see roboconf env add")
 	appdir.CompleteEnvironments(cmd, "at")
 
 	return cmd

@@ -12,17 +12,17 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 )
 
-const giveUpHelp = `Ends the machine of an SSH host that does not answer. HOST is named as in the target, or by the
-path of its machine. The next push gives the machine another host, and asks first if it has volumes.
-If the host comes back, the manager ends what still runs there, and keeps its volumes.
-`
+const giveUpHelp = "Gives up on an SSH host that no longer responds, and removes the machine that was on it. HOST is " +
+	"the name that the target uses for the host, or the path of its machine.\n\n" +
+	"The next deploy moves the machine to another host, and asks first if the machine has volumes. If the old host " +
+	"comes back, the manager stops whatever is still running there, and keeps its volumes.\n\n"
 
 // GiveUpCommand returns roboconf give-up.
 func GiveUpCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	named := ""
 	cmd := &cobra.Command{
 		Use:     "give-up HOST -e ENVIRONMENT",
-		Short:   "Give up a host that is dead",
+		Short:   "Give up on a host that no longer responds",
 		Long:    strings.TrimSpace(giveUpHelp + reach.ConfirmHelp),
 		Example: "  roboconf give-up 10.0.0.7 -e prod\n  roboconf give-up /postgresql -e prod",
 		Args:    cli.ExactArgs(1),
@@ -39,13 +39,13 @@ func GiveUpCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 
-			s.Notify("the host %s is given up, and its machine %s has ended", lost.Host, lost.Path)
+			s.Notify("gave up on the host %s, and removed its machine %s", lost.Host, lost.Path)
 
 			if lost.Folders != nil {
-				s.Notify("its data stay on that host: %s", strings.Join(lost.Folders, ", "))
+				s.Notify("its data remains on that host: %s", strings.Join(lost.Folders, ", "))
 			}
 
-			s.Notify("to give it another host: %s", d.Selector().Command("push"))
+			s.Notify("to move it to another host: %s", d.Selector().Apply())
 			return nil
 		},
 	}

@@ -20,12 +20,12 @@ func ManagersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var all bool
 	manage := &cobra.Command{
 		Use:   "manage",
-		Short: "Start the managers of environments again after a restart of this host",
-		Long: "Starts the manager of every application that was pushed from this host and has none: " +
-			"after a restart of the host, or after a crash.\n" +
-			"Their machines went on meanwhile. On the host of a manager (manager = ssh://USER@HOST), " +
-			"push makes systemd or cron run this at boot.\n" +
-			"In the folder of an application, it only starts the managers of that one, unless you add --all.",
+		Short: "Restart the managers of environments after a reboot",
+		Long: "Starts the managers that are no longer running, after a reboot or a crash, for all applications that " +
+			"were deployed from this computer. The services keep running while their manager is down.\n\n" +
+			"Inside a project, only the managers of that project are started, unless you add --all.\n\n" +
+			"If a manager runs on its own host (manager = ssh://USER@HOST), deploy sets up systemd or cron to run " +
+			"this command there at boot.",
 		Example: "  roboconf manage\n  roboconf manage --all",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -72,7 +72,7 @@ func deploymentsToManage(s cli.Streams, h *reach.Host, all bool) ([]deployment.R
 
 	scope, err := h.CurrentScope()
 	if slices.ContainsFunc(scope.Others, func(f deployment.Record) bool { return f.Environment != "" }) {
-		s.Notify("the environments of other projects are skipped; --all includes them")
+		s.Notify("skipped the environments of other projects; use --all to include them")
 	}
 
 	return scope.Own, errors.Join(err, scope.Damaged)

@@ -25,15 +25,14 @@ func OrphansCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:   "orphans [DIR|NAME]",
-		Short: "List machines and volumes that no deployment knows",
-		Long: "Lists what is labelled for the application in an environment, but that its manager does not know: " +
-			"after a crash, or after the folder\n" +
-			"of a deployment was lost. Machines that have expired are listed too, unless the environment is protected.\n" +
-			"It also works when the application is not deployed any more.\n" +
-			"What a manager on another host made is marked: it may still be needed there, or that host may be gone. " +
-			"roboconf clean removes the rest.\n" +
-			"Hosts that do not answer are named after the list.\n" +
-			"Exit code: 0 there are none, 1 there are some, 2 a host could not be asked, or the command failed.",
+		Short: "List leftover machines and volumes",
+		Long: "Lists the machines and volumes in an environment that are labelled for the application, but that its " +
+			"manager does not know about. They can be left behind by a crash, or when the state folder of a " +
+			"deployment is lost. Expired machines are also listed, unless the environment is protected. The command " +
+			"works even if the application is no longer deployed.\n\n" +
+			"Anything that was created by a manager on another host is marked, because that manager may still need " +
+			"it. Use roboconf clean to remove the rest. Hosts that do not respond are listed at the end.\n\n" +
+			"Exit code: 0 no orphans; 1 orphans were found; 2 a host could not be reached, or the command has failed.",
 		Example: "  roboconf orphans -e staging",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -65,11 +64,11 @@ func CleanCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	q := api.CleanRequest{}
 	cmd := &cobra.Command{
 		Use:   "clean [DIR|NAME]",
-		Short: "Remove machines and volumes that no deployment knows",
-		Long: "Removes what roboconf orphans lists, after a question. Volumes with data for the next machine stay, " +
-			"unless you add --kept.\n" +
-			"What another manager made stays, unless you add --lost with the name that roboconf orphans shows: " +
-			"do that if its host is gone for good.",
+		Short: "Remove leftover machines and volumes",
+		Long: "Removes what roboconf orphans lists, after asking for confirmation. Volumes that hold data for a " +
+			"future machine are kept, unless you add --kept.\n\n" +
+			"Anything that another manager has created is kept too. If the host of that manager is gone for good, " +
+			"add --lost with the name that roboconf orphans shows.",
 		Example: "  roboconf clean -e staging\n  roboconf clean -e staging --lost shop-1a2b3c4d",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -94,9 +93,10 @@ func CleanCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		},
 	}
 
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
-	cmd.Flags().StringVar(&q.Lost, "lost", "", "also remove what this deployment made, whose manager is gone for good")
-	cmd.Flags().BoolVar(&q.Kept, "kept", false, "also remove volumes that hold data for the next machine")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
+	cmd.Flags().StringVar(&q.Lost, "lost", "",
+		"also remove what was created by this deployment, whose manager is gone for good")
+	cmd.Flags().BoolVar(&q.Kept, "kept", false, "also remove volumes that hold data for a future machine")
 
 	return cmd
 }
@@ -129,7 +129,7 @@ func writeOrphans(s cli.Streams, format string, list []api.Orphan, listErr error
 	case format == "json":
 		return cli.WriteJSON(s.Out, append([]api.Orphan{}, list...), "")
 	case len(list) == 0 && listErr == nil:
-		s.Notify("there are none")
+		s.Notify("no orphans found")
 	}
 
 	for _, o := range list {
@@ -152,8 +152,8 @@ func describeOrphan(lang diag.Language, o api.Orphan) string {
 	const minute = "2006-01-02 15:04"
 	add(!o.Created.IsZero(), "created %s", o.Created.Format(minute))
 	add(o.Expired(time.Now()), "expired at %s", o.Expires.Local().Format(minute))
-	add(o.Kept, "with data for the next machine")
-	add(!o.Certain, "made by %s on the host %s, which may need it", o.Deployment, cmp.Or(o.Manager, "?"))
+	add(o.Kept, "holds data for a future machine")
+	add(!o.Certain, "created by %s on the host %s, which may still need it", o.Deployment, cmp.Or(o.Manager, "?"))
 
 	return text
 }

@@ -27,11 +27,12 @@ func RulesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	o := rulesOptions{}
 	cmd := &cobra.Command{
 		Use:   "rules [DIR|NAME]",
-		Short: "Show the rules of a deployment and when they run",
-		Long: "Shows the alarms, then for each rule and schedule its last result, and when it can run next or why not.\n" +
-			"Then what each probe measures, with a chart, and the commands that run or wait for their turn.\n" +
-			"A new rule only observes: it reports when it would run, until you accept it.\n" +
-			"Exit code: 0 the manager runs, 1 it does not, 2 the deployment cannot be read.",
+		Short: "Show alerts, rules, schedules and probes",
+		Long: "Shows the alerts of a deployment. For each rule and schedule, it then shows the last result, and " +
+			"either when it can run next or why it cannot. It also shows a chart of what each probe measures, and " +
+			"the commands that are running or queued.\n\n" +
+			"A new rule starts in observation mode: until you accept it, it only reports when it would have run.\n\n" +
+			"Exit code: 0 the manager is running; 1 it is not running; 2 the deployment could not be read.",
 		Example: "  roboconf rules\n  roboconf do accept rules tomcats\n  roboconf do freeze rules",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -40,8 +41,8 @@ func RulesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 
 	cmd.Flags().StringVar(&o.format, "format", "text", "text or json")
-	cmd.Flags().IntVar(&o.history, "history", 0, "also show this number of past runs, with their instructions")
-	cmd.Flags().IntVar(&o.page, "page", 1, "with --history: 2 shows the runs before those, and so on")
+	cmd.Flags().IntVar(&o.history, "history", 0, "also show this many past runs, with their instructions")
+	cmd.Flags().IntVar(&o.page, "page", 1, "with --history, the page to show; higher pages have older runs")
 	cli.CompleteWords(cmd, "format", "text", "json")
 
 	return cmd
@@ -54,7 +55,7 @@ func (o rulesOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, arg
 		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
 	if o.page < 1 || (o.page > 1 && o.history < 1) {
-		return i18n.Errorf("--page counts from 1, and needs --history with the number of runs on a page")
+		return i18n.Errorf("--page starts at 1, and needs --history with the number of runs per page")
 	}
 
 	d, err := h.Choose(ctx, appdir.Named(args))

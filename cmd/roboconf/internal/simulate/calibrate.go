@@ -28,12 +28,12 @@ func CalibrateCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	at := ""
 	cmd := &cobra.Command{
 		Use:   "calibrate [DIR|NAME]",
-		Short: "Set the durations of simulations from a real deployment",
-		Long: "Reads how long machines and recipes took in a deployment, and saves these durations in\n" +
-			".roboconf/profile in the folder of the application, where roboconf sim and the workbench read them.\n" +
-			"Your own lines and comments are kept: only lines with the comment \"measured\" are replaced.\n" +
-			"Prints what changed, and when the simulation now expects everything to be started.",
-		Example: "  roboconf up --until started\n  roboconf calibrate\n  roboconf sim",
+		Short: "Calibrate simulations with real startup times",
+		Long: "Measures how long the machines and recipes took in a real deployment, and saves these times in the " +
+			"application's .roboconf/profile, which roboconf sim and the workbench use. Only lines with the comment " +
+			"\"measured\" are replaced, so your own lines and comments are kept.\n\n" +
+			"It prints what has changed, and the startup time that the simulation now predicts.",
+		Example: "  roboconf up -d\n  roboconf calibrate\n  roboconf sim",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			named := appdir.Named(args)
@@ -50,7 +50,7 @@ func CalibrateCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		},
 	}
 
-	cmd.Flags().StringVar(&at, "at", "", "the environment of the application, see roboconf push")
+	cmd.Flags().StringVar(&at, "at", "", "environment to read the times from; see roboconf env add")
 	appdir.CompleteEnvironments(cmd, "at")
 	return cmd
 }
@@ -75,7 +75,7 @@ func calibrateProfile(ctx context.Context, s cli.Streams, d reach.Deployed) erro
 
 	learned := calibrate.Learn(events)
 	if len(learned) == 0 {
-		return i18n.Errorf("calibrate from %s: nothing was started yet", d.Name)
+		return i18n.Errorf("calibrate from %s: nothing has started yet", d.Name)
 	}
 
 	app, settings, err := appfiles.LoadRunnable(s, d.Source)
@@ -122,7 +122,7 @@ func calibrateProfile(ctx context.Context, s cli.Streams, d reach.Deployed) erro
 	took, started := calibrate.Started(events)
 	before, _ := calibrate.Predict(app, settings.Profile)
 	if after, starts := calibrate.Predict(app, p); started && starts {
-		s.Print("everything was started after %s; the simulation now predicts %s, before it predicted %s",
+		s.Print("startup took %s; the simulation now predicts %s instead of %s",
 			roundToTenths(took), roundToTenths(after), roundToTenths(before))
 	}
 

@@ -46,7 +46,7 @@ func describeCost(h *reach.Host, r *simulator.Report, dir, name string) (i18n.Te
 	}
 
 	if unknown > 0 {
-		text = i18n.Textf("%s; %d of them have no price or not for all of their parts", text, unknown)
+		text = i18n.Textf("%s; the price is unknown or incomplete for %d of them", text, unknown)
 	}
 
 	return text, nil

@@ -38,12 +38,12 @@ func LspCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var o lspOptions
 	cmd := &cobra.Command{
 		Use:   "lsp [--log FILE] [--lang en|fr]",
-		Short: "Run the language server, for use in other editors",
-		Long: "Runs a server for the Language Server Protocol 3.17 on the standard input and output. " +
-			"Your editor starts it; docs/editors explains\n" +
-			"the setup for Neovim, VS Code, Helix and Emacs. It serves all applications and reusable recipes in the " +
-			"folders that the editor has open.\n" +
-			"Exit code: 0 after shutdown and exit, 1 after exit without shutdown, 2 the server could not run.",
+		Short: "Run the language server for your editor",
+		Long: "Runs a language server (LSP 3.17) on the standard input and output. It is meant to be started by your " +
+			"editor, and covers all applications and reusable recipes in the folders that are open there. See " +
+			"docs/editors to set up Neovim, VS Code, Helix or Emacs.\n\n" +
+			"Exit code: 0 the editor sent shutdown and then exit; 1 it sent exit without shutdown; 2 the server " +
+			"could not run.",
 		Example: "  roboconf lsp\n  roboconf lsp --log /tmp/roboconf-lsp.log --lang fr",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -53,8 +53,9 @@ func LspCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 	f := cmd.Flags()
 	f.StringVar(&o.logFile, "log", "", "append a debug log to this file")
-	f.BoolVar(&o.stdio, "stdio", true, "use the standard input and output; always on, some editors pass it")
-	f.IntVar(&o.clientPID, "clientProcessId", 0, "exit when this process ends; some editors pass it")
+	f.BoolVar(&o.stdio, "stdio", true,
+		"use the standard input and output (always on; accepted because some editors pass it)")
+	f.IntVar(&o.clientPID, "clientProcessId", 0, "exit when the process with this ID exits (some editors pass it)")
 
 	for i, way := range unsupportedTransportFlags {
 		f.StringVar(&o.otherTransports[i], way, "", "")

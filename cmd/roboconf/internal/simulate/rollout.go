@@ -35,19 +35,18 @@ type rolloutOptions struct {
 const budgetOvertime = time.Second
 
 func (o *rolloutOptions) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&o.from, "from", "", "simulate the rollout from the application in this folder to DIR")
-	cmd.Flags().StringVar(&o.to, "to", "", "with --from: use the rollout file and the values of this environment")
+	cmd.Flags().StringVar(&o.from, "from", "", "simulate an update from the version in this folder to the one in DIR")
+	cmd.Flags().StringVar(&o.to, "to", "", "with --from, use the rollout file and the values of this environment")
 	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, "with --from: "+cli.AtOnceHelp)
-	cli.DurationFlag(cmd, &o.budget, "budget", 0, "with --from: end after about this real time (default: "+
-		"try all faults)")
+	cli.DurationFlag(cmd, &o.budget, "budget", 0,
+		"with --from, stop after about this much real time (default: test all faults)")
 	appdir.CompleteEnvironments(cmd, "to")
 }
 
 // checkFlags returns an error for flags that the chosen kind of simulation would ignore.
 func (o rolloutOptions) checkFlags(cmd *cobra.Command) error {
 	names := []string{"from", "to", "at-once", "budget"}
-	format := i18n.Text("--%s needs the former files: add --from " +
-		"DIR")
+	format := i18n.Text("--%s needs the previous version: add --from DIR")
 	if o.from != "" {
 		names = []string{"scenario", "until", "trace", "flapping", "save", "prices"}
 		format = "--%s and --from cannot be used together"
@@ -173,6 +172,6 @@ func (r simulatedRollout) print(s cli.Streams) {
 	case r.Rehearsal != nil:
 		display.Rehearsal(s, *r.Rehearsal, true)
 	case r.OK:
-		s.Print("nothing to do, both folders give the same deployment")
+		s.Print("nothing to do: both folders describe the same deployment")
 	}
 }

@@ -37,21 +37,21 @@ type simOptions struct {
 func SimCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	o := simOptions{}
 	cmd := &cobra.Command{
-		Use:   "sim [--seed N] [--scenario FILE] [--until D] [--trace FILE] [--from OLD] [--format text|json] [DIR]",
+		Use:   "sim [--seed N] [--scenario FILE] [--until D] [--trace FILE] [--from OLD] [--json] [DIR]",
 		Short: "Simulate a deployment",
-		Long: "Runs the application in virtual time: the manager and the agents are real, machines and recipes are simulated.\n" +
-			"Without a scenario, everything is deployed and started. Prints the events, then each instance that did " +
-			"not reach its requested state,\n" +
-			"with the reason. The same application, scenario and seed give the same trace, byte for byte.\n" +
-			"Exit code: 0 everything is in its requested state, 1 something is not or a property is violated,\n" +
-			"2 the simulation could not run.\n" +
-			"\n" +
-			"With --from OLD, it starts the application of that folder, then rolls DIR out, also with faults. It prints\n" +
-			"the plan and its time line. The exit code is 1 if there is no plan, a step breaks an invariant, or not\n" +
-			"everything is started at the end.",
-		Example: "  roboconf sim\n  roboconf sim --flapping\n" +
+		Long: "Runs the application in virtual time. The manager and the agents are real, while machines and recipes " +
+			"are simulated. Without a scenario, everything is deployed and started.\n\n" +
+			"The command prints the events, followed by each instance that did not reach its requested state and the " +
+			"reason. The same application, scenario and seed always produce exactly the same trace.\n\n" +
+			"With --from OLD, it simulates an update: it starts the version in the folder OLD, then rolls out DIR, " +
+			"with and without faults. It prints the plan and its timeline.\n\n" +
+			"Exit code: 0 everything is in its requested state; 1 something is not, or a property is violated; 2 the " +
+			"simulation could not run. With --from, 1 means that there is no plan, that a step breaks an invariant, " +
+			"or that something is not running at the end.",
+		Example: "  roboconf sim\n" +
+			"  roboconf sim --flapping\n" +
 			"  roboconf sim --seed 7 --scenario late.story --trace run.jsonl\n" +
-			"  roboconf sim --from ../released --to prod .",
+			"  roboconf sim --from ../released -e prod",
 		Args: cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := o.checkFlags(cmd); err != nil {
@@ -66,16 +66,16 @@ func SimCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		},
 	}
 
-	cmd.Flags().Uint64Var(&o.seed, "seed", 1, "seed of the random numbers")
+	cmd.Flags().Uint64Var(&o.seed, "seed", 1, "seed for the random number generator")
 	cmd.Flags().StringVar(&o.scenario, "scenario",
 		"", "scenario file to play, instead of deploying and starting everything")
 	cli.DurationFlag(cmd, &o.until, "until", 0, "stop at this virtual time, such as 90s or 2h")
 	cmd.Flags().StringVar(&o.trace, "trace", "", "also save the trace to this file, one JSON object per line")
 	cmd.Flags().BoolVar(&o.flapping, "flapping", false,
-		"search for a load under which rules undo each other's work, and for what ends it")
-	cmd.Flags().StringVar(&o.save, "save", "", "with --flapping: save what is found as this scenario")
+		"search for a load that makes rules undo each other's work, and for a fix")
+	cmd.Flags().StringVar(&o.save, "save", "", "with --flapping, save the result as a scenario in this file")
 	cmd.Flags().StringVar(&o.prices, "prices",
-		"", "also tell what the machines of the run would cost in this environment, see roboconf push")
+		"", "also estimate what the simulated machines would cost in this environment")
 	appdir.CompleteEnvironments(cmd, "prices")
 	o.addFlags(cmd)
 	cli.FormatFlag(cmd, &o.format, "text or json", "text", "json")

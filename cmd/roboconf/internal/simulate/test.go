@@ -56,13 +56,15 @@ type testOptions struct {
 func TestCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	o := testOptions{}
 	cmd := &cobra.Command{
-		Use:   "test [--time D] [--stories N] [--junit FILE] [--format text|json] [DIR]",
-		Short: "Play the scenarios, then look for mistakes in rules and schedules",
-		Long: "Simulates the files scenarios/*.story, then searches stories of loads, faults, schedules and pushes on all cores.\n" +
-			"It looks for harm: flapping, growth without a limit, a broken invariant, lost data, no recovery. And for work\n" +
-			"that is not done: commands that fail or have no effect, wrong scaling, wrong triggers, impossible releases.\n" +
-			"A story that fails is shortened and saved as a scenario. No machine is needed.\n" +
-			"Exit code: 0 nothing was found, 1 a scenario failed or something was found, 2 the test could not run.",
+		Use:   "test [--time D] [--stories N] [--junit FILE] [--json] [DIR]",
+		Short: "Test scenarios, rules and schedules in simulation",
+		Long: "Runs the scenarios in scenarios/*.story, then generates more of them from loads, faults, schedules " +
+			"and updates. Everything is simulated, using all CPU cores, so no servers or containers are needed.\n\n" +
+			"It looks for damage: flapping, unlimited growth, broken invariants, data loss and failure to recover. " +
+			"It also looks for automation that does not do its job: commands that fail or have no effect, wrong " +
+			"scaling, wrong triggers, and releases that cannot be deployed. A scenario that fails is minimized and " +
+			"saved, so that you can replay it.\n\n" +
+			"Exit code: 0 no problems; 1 a scenario has failed, or a problem was found; 2 the test could not run.",
 		Example: "  roboconf test\n  roboconf test --time 2m --open\n" +
 			"  roboconf test --stories 500 --junit report.xml",
 		Args: cli.MaximumNArgs(1),
@@ -73,7 +75,7 @@ func TestCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			case o.searchTime <= 0:
 				return i18n.Errorf("--time must be more than 0")
 			case o.open && o.format == "json":
-				return i18n.Errorf("--open and --format json cannot be used together")
+				return i18n.Errorf("--open and --json cannot be used together")
 			case given("stories") && !given("time"):
 				o.searchTime = 0
 			case !given("time"):
@@ -86,11 +88,14 @@ func TestCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 	f := cmd.Flags()
 	cli.DurationFlag(cmd, &o.searchTime, "time", 20*time.Second,
-		"how long to search; without this flag, an incomplete search goes on for up to 10m")
-	f.IntVar(&o.stories, "stories", 0, "search this many stories instead, with the same result on every host")
-	f.Uint64Var(&o.seed, "seed", 1, "seed of the random numbers")
-	f.StringSliceVar(&o.stateful, "stateful", nil, "the components that keep data (default: guessed from the files)")
-	f.StringVar(&o.save, "save", "", "folder for the stories that fail (default: scenarios in the application)")
+		"how long to search; without this flag, an incomplete search continues for up to 10m")
+	f.IntVar(&o.stories, "stories", 0,
+		"generate this many scenarios instead of searching for a fixed time, which gives the same result on every "+
+			"computer")
+	f.Uint64Var(&o.seed, "seed", 1, "seed for the random number generator")
+	f.StringSliceVar(&o.stateful, "stateful", nil, "components that store data (default: guessed from the files)")
+	f.StringVar(&o.save, "save", "",
+		"folder to save failing scenarios in (default: the application's scenarios folder)")
 	f.StringVar(&o.junit, "junit", "", "also write a JUnit report to this file")
 	f.BoolVar(&o.open, "open", false, "open the first failure in the timeline (default: ask in a terminal)")
 	workbench.AddPlain(cmd, &o.plain)
@@ -141,7 +146,7 @@ func (o testOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir 
 	for _, f := range result.Findings {
 		result.Files[f.Kind], err = saveFinding(o.save, f)
 		if err != nil {
-			s.Notify("the story of the finding %q is not saved: %v; choose a folder with --save", f.Kind, err)
+			s.Notify("the scenario for the finding %q was not saved: %v; choose a folder with --save", f.Kind, err)
 		}
 		first = cmp.Or(first, &tui.Record{Name: string(f.Kind), Trace: f.Trace})
 	}
@@ -181,7 +186,7 @@ func (o testOptions) search(
 	switch {
 	case !cli.IsTerminal(s.Err):
 	case o.overtime > 0:
-		s.Notify("searching for %s, or up to %s if the directed stories need it", o.searchTime, o.overtime)
+		s.Notify("searching for %s, or up to %s if the targeted scenarios need more time", o.searchTime, o.overtime)
 	case o.searchTime > 0:
 		s.Notify("searching for up to %s", o.searchTime)
 	}
@@ -224,7 +229,7 @@ func playScenarios(
 		switch {
 		case strings.HasPrefix(name, "."), strings.HasSuffix(name, ".md"):
 		case e.IsDir() || filepath.Ext(name) != scenarioExt:
-			s.Notify("%s is not played: a scenario is a file that ends with %s", file, scenarioExt)
+			s.Notify("%s is skipped: the name of a scenario file must end in %s", file, scenarioExt)
 		default:
 			stories[name], err = appfiles.ParseStory(ctx, s, file)
 			if err != nil {
@@ -293,7 +298,7 @@ func (o testOptions) writeResult(s cli.Streams, r explore.Result, dir string) (e
 	}
 
 	if k := slices.IndexFunc(r.Findings, func(f *explore.Finding) bool { return r.Files[f.Kind] != "" }); k >= 0 {
-		s.Notify("play it again with roboconf sim --seed %d --scenario %s %s", o.seed,
+		s.Notify("replay it with roboconf sim --seed %d --scenario %s %s", o.seed,
 			shellword.File(r.Files[r.Findings[k].Kind]), shellword.File(dir))
 	}
 

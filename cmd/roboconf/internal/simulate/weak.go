@@ -60,7 +60,7 @@ func (o weakOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, name
 		return err
 	}
 	if count > slowAnalysisInstances {
-		s.Notify("simulating the losses of %d instances; this can take several minutes", count)
+		s.Notify("simulating the loss of each of %d instances; this can take several minutes", count)
 	}
 
 	options.Limits = settings.Limits
@@ -145,11 +145,11 @@ func (o weakOptions) applyFix(ctx context.Context, s cli.Streams, app harden.App
 	at := slices.Index(names, o.fix)
 	switch {
 	case names == nil:
-		return i18n.Errorf("no fix has helped in the simulation")
+		return i18n.Errorf("no fix helped in the simulation")
 	case at < 0:
-		return i18n.Errorf("%s is none of the fixes that help: %s", o.fix, strings.Join(names, ", "))
+		return i18n.Errorf("%s is not one of the fixes that help: %s", o.fix, strings.Join(names, ", "))
 	case (r.Fixes[at].Remedy == weak.AddBackup) != (o.backup != ""):
-		return i18n.Errorf("--fix backup and --backup PLACE need each other")
+		return i18n.Errorf("--fix backup and --backup PLACE must be used together")
 	}
 
 	app.IsBackupPlace = func(address string) bool {
@@ -168,7 +168,7 @@ func (o weakOptions) applyFix(ctx context.Context, s cli.Streams, app harden.App
 
 	p := page{Streams: s}
 	p.addFix(r.Fixes[at])
-	p.addLines(0, i18n.Textf("Written, and not deployed yet: %s", strings.Join(files, ", ")))
+	p.addLines(0, i18n.Textf("Written, but not deployed yet: %s", strings.Join(files, ", ")))
 
 	return p.flush()
 }
@@ -236,9 +236,9 @@ func (p *page) addReport(r *weak.Report) {
 		r.Application, r.Place(), r.Weak(), len(r.Losses)))
 
 	if len(r.Entries) > 0 {
-		p.addParagraph(i18n.Textf("What visitors of %s notice after the loss of:", strings.Join(r.Entries, ", ")))
+		p.addParagraph(i18n.Textf("What users of %s notice after the loss of:", strings.Join(r.Entries, ", ")))
 	} else if len(r.Losses) > 0 {
-		p.addParagraph("There is no port for visitors. What happens after the loss of:")
+		p.addParagraph("No port is published for users. What happens after the loss of:")
 	}
 
 	guesses := slices.Clone(r.Guesses)
@@ -251,7 +251,7 @@ func (p *page) addReport(r *weak.Report) {
 	p.addParagraph(r.Totals()...)
 
 	if r.Fixes != nil {
-		p.addParagraph("These fixes have helped in a simulation. Add --fix NAME to write one:")
+		p.addParagraph("These fixes helped in the simulation. Add --fix NAME to apply one:")
 	}
 
 	for _, f := range r.Fixes {

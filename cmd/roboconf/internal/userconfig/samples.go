@@ -74,7 +74,7 @@ func copyTourSample(lang diag.Language) (string, error) {
 
 	dir, err := os.MkdirTemp("", tourPrefix)
 	if err != nil {
-		return "", i18n.Errorf("begin the tour: %w", err)
+		return "", i18n.Errorf("start the tour: %w", err)
 	}
 
 	dir = filepath.Join(dir, lamp.Name)

@@ -128,7 +128,7 @@ func (p Store) Set(name, value string) error {
 		return err
 	}
 	if settings.IsNewer(text) {
-		return i18n.Errorf("remember the choice: %s is of a newer version of roboconf", p.settingsFile)
+		return i18n.Errorf("remember the choice: %s was written by a newer version of roboconf", p.settingsFile)
 	}
 
 	if text == "" {

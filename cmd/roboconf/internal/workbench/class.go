@@ -29,18 +29,20 @@ func ClassCommand(s cli.Streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "class [FILE|DIR]",
 		Short: "Follow the progress of your students",
-		Long: "Shows a code with which students join, then a live table of students and\n" +
-			"exercises. It needs a local network or a shared host, but no internet.\n" +
-			"The code and the table stay until --new. See docs/guides/teaching.md.",
+		Long: "Shows a code that your students use to join the class, then a live table of their progress on each " +
+			"exercise. It needs a local network or a shared computer, but no internet access.\n\n" +
+			"The code and the table are kept until you start a new class with --new. See docs/guides/teaching.md.",
 		Example: "  roboconf class\n  roboconf class workshop.exercises --new\n  roboconf class --address 127.0.0.1",
 		Args:    cli.MaximumNArgs(1),
 		RunE:    func(cmd *cobra.Command, args []string) error { return runClass(cmd.Context(), s, args, o, plain) },
 	}
 
-	cmd.Flags().BoolVar(&o.New, "new", false, "begin a class with a new code and an empty table")
+	cmd.Flags().BoolVar(&o.New, "new", false, "start a new class, with a new code and an empty table")
 	cmd.Flags().StringVar(&o.Address, "address", "",
-		"the interface or IPv4 address that students reach (default: as last time, or that of the local network)")
-	cmd.Flags().Uint16Var(&o.Port, "port", 0, "the TCP port (default: as last time, or one from 17460 to 17467)")
+		"network interface or IPv4 address that students connect to (default: the same as last time, or your local "+
+			"network address)")
+	cmd.Flags().Uint16Var(&o.Port, "port", 0,
+		"TCP port to listen on (default: the same as last time, or one from 17460 to 17467)")
 	AddPlain(cmd, &plain)
 	cmd.AddCommand(classShowCommand(s))
 
@@ -100,7 +102,7 @@ func runClass(ctx context.Context, s cli.Streams, args []string, o trainer.Optio
 	}
 
 	if err = errors.Join(err, server.Close()); err == nil {
-		s.Notify("the class is saved; students can work on, and catch up when you open it again")
+		s.Notify("the class is saved; students can keep working, and the table catches up when you open it again")
 	}
 
 	return err
@@ -112,7 +114,8 @@ func addressNotes(server *trainer.Server, all []class.Interface) (notes []i18n.T
 	address := room.Code.Address.Addr()
 
 	if server.Moved {
-		notes = append(notes, "The code has changed with the address. Students join again, and keep their rows.")
+		notes = append(notes,
+			"The code has changed because the address has. Students must join again, and keep their progress.")
 	}
 	if address.IsLoopback() {
 		notes = append(notes, "Only students who are logged in on this host can join.")
@@ -122,7 +125,7 @@ func addressNotes(server *trainer.Server, all []class.Interface) (notes []i18n.T
 		return i.Address == address || i.Address.IsLoopback()
 	})
 	if len(others) > 0 {
-		notes = append(notes, i18n.Textf("For students in another network, choose it with --address: %s",
+		notes = append(notes, i18n.Textf("If your students are on another network, select it with --address: %s",
 			class.ListInterfaces(others)))
 	}
 
@@ -135,7 +138,7 @@ func classShowCommand(s cli.Streams) *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:     "show [FILE|DIR]",
-		Short:   "Print the table of a class, while it is open or later",
+		Short:   "Print the progress of a class, during or after it",
 		Example: "  roboconf class show\n  roboconf class show --format csv > class.csv",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -149,7 +152,7 @@ func classShowCommand(s cli.Streams) *cobra.Command {
 			case err != nil:
 				return err
 			case room.Code == class.Code{}:
-				return i18n.Errorf("this course has no class yet; roboconf class opens one")
+				return i18n.Errorf("this course has no class yet; start one with roboconf class")
 			case format == "json":
 				return cli.WriteJSON(s.Out, classview.Export(room, time.Now()), "")
 			case format == "csv":

@@ -27,10 +27,10 @@ type joinFlags struct {
 }
 
 func (f *joinFlags) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.code, "join", "", "join the class with this code; the trainer gets your name and progress")
+	cmd.Flags().StringVar(&f.code, "join", "", "join the class with this code; the teacher sees your name and progress")
 	cmd.Flags().StringVar(&f.name, "name", "",
-		"your name in the class (default: as last time, or that of your account)")
-	cmd.Flags().BoolVar(&f.leave, "leave", false, "leave the class, and send nothing more")
+		"your name in the class (default: the same as last time, or your account name)")
+	cmd.Flags().BoolVar(&f.leave, "leave", false, "leave the class and stop sharing your progress")
 }
 
 // completeClassCode reassembles a class code that was typed with spaces, from its first part and some of the arguments.
@@ -58,7 +58,7 @@ func completeClassCode(start string, args []string) (code string, rest []string)
 func (f *joinFlags) joinOrLeave(cmd *cobra.Command, s cli.Streams, c *tui.Course, plain bool) (open bool, err error) {
 	switch joins := cmd.Flags().Changed("join"); {
 	case joins && f.leave:
-		return false, i18n.Errorf("give either --join or --leave")
+		return false, i18n.Errorf("use either --join or --leave")
 	case !joins && f.name != "":
 		return false, i18n.Errorf("--name needs --join with the code of the class")
 	case !joins && !f.leave:

@@ -30,9 +30,10 @@ func LearnCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "learn [FILE|DIR] [EXERCISE]",
 		Short: "Learn with interactive exercises",
-		Long: "Opens an exercise in the workbench. Its text is next to the editor, and shows while you type what is left to do.\n" +
-			"Without the number or name of an exercise, shows the list. It works offline, and your progress is saved.\n" +
-			"You can also write exercises and share them as one file: docs/reference/exercises.md.",
+		Long: "Opens an exercise in the workbench. The instructions appear next to the editor, and show what is left " +
+			"to do as you type. If you do not give the number or name of an exercise, you choose one from a list. " +
+			"The exercises work offline, and your progress is saved.\n\n" +
+			"You can also write your own exercises and share them as one file. See docs/reference/exercises.md.",
 		Example: "  roboconf learn\n  roboconf learn 3\n  roboconf learn workshop.exercises 1",
 		Args: func(cmd *cobra.Command, args []string) error {
 			_, args = completeClassCode(join.code, args)
@@ -215,8 +216,8 @@ func learnCheckCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "check DIR|FILE...",
 		Short: "Check exercises for problems",
-		Long: "Reads the exercises and tries each one: the start must not be solved, the solution must be.\n" +
-			"Exit code: 0 all exercises work, 1 problems found, 2 the exercises could not be read.",
+		Long: "Tests each exercise: its starting files must not solve it, and its solution must.\n\n" +
+			"Exit code: 0 all exercises work; 1 problems were found; 2 the exercises could not be read.",
 		Example: "  roboconf learn check workshop",
 		Args:    cli.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -250,7 +251,7 @@ func openAndCheckCourse(s cli.Streams, path string) (*course.Course, error) {
 	for _, e := range c.Exercises {
 		err = errors.Join(err, e.Prove(s.Language()))
 		if lines := e.Untried(); lines != nil {
-			s.Notify("%s: not tried, because that needs containers; play the exercise: %s",
+			s.Notify("%s: not tested, because it needs containers; test it by hand: %s",
 				e.Name, strings.Join(lines, "; "))
 		}
 	}

@@ -162,12 +162,13 @@ func (*courseEngine) Missing(ctx context.Context) i18n.Text {
 		_ = e.Close() // it has answered
 		return ""
 	case errors.Is(err, docker.ErrPermission):
-		return "You may not use the engine. Join the group of its socket, then log in again."
+		return "You do not have permission to use the container engine. Join the group that owns its socket, then " +
+			"log in again."
 	case len(found.Candidates()) == 0:
-		return "No engine was found. Install one and start it."
+		return "No container engine was found. Install one and start it."
 	}
 
-	return "The engine does not answer. Start it; roboconf doctor tells more."
+	return "The container engine is not responding. Start it, or run roboconf doctor for details."
 }
 
 // Page fetches a web page of an exercise in the language of the user.
@@ -214,7 +215,8 @@ func (c *courseEngine) Undeploy(ctx context.Context, exercises []*course.Exercis
 	for _, f := range c.findDeployments(exercises...) {
 		if err := c.removeDeployment(ctx, f); err != nil {
 			down := shellword.Join("roboconf", "down", "--volumes", f.Reference())
-			failed = errors.Join(failed, i18n.Errorf("containers of an exercise are left: %w; try: %s", err, down))
+			failed = errors.Join(failed, i18n.Errorf("some containers of an exercise were not removed: %w; try: %s",
+				err, down))
 		}
 	}
 	return failed

@@ -204,5 +204,5 @@ func welcomeSamples(lang diag.Language) []tui.Sample {
 // AddPlain adds the flag --plain.
 func AddPlain(cmd *cobra.Command, plain *bool) {
 	cmd.Flags().BoolVar(plain, "plain", false,
-		"read commands and print plain lines: no colours, no borders, no animation")
+		"use plain text input and output, without colours, borders or animation")
 }
