@@ -29,10 +29,9 @@ type Watcher struct {
 // must call stop.
 func (w *Workflow) Watch(ctx context.Context, q Request, observe Observer) (watcher *Watcher, stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	watcher = &Watcher{workflow: w, request: q, observe: observe}
+	watcher = w.newWatcher(q, observe)
 
 	if q.Restart {
-		watcher.rebuilds = make(chan present.Save, 1)
 		watcher.saves = w.Project.WatchSaves(ctx, watcher.handleSave)
 		watcher.saves.Pause(false)
 	}
@@ -46,6 +45,13 @@ func (w *Workflow) Watch(ctx context.Context, q Request, observe Observer) (watc
 			watcher.saves.Close()
 		}
 	}
+}
+
+// newWatcher returns a watcher that gets no changes yet.
+func (w *Workflow) newWatcher(q Request, observe Observer) *Watcher {
+	q.Digest = "" // it selects the first plan, and each save leads to another one
+
+	return &Watcher{workflow: w, request: q, observe: observe, rebuilds: make(chan present.Save, 1)}
 }
 
 // handleSave reports a save that live reload has handled, or queues one that needs a build.
