@@ -41,6 +41,9 @@ type approvedPlan struct {
 // Begin starts a change for a model that Refresh has updated. It builds the images in the background, so that the
 // manager of a lab can start in the meantime. The caller must call end.
 func (w *Workflow) Begin(ctx context.Context, q Request, user Questions, observe Observer) (c *Change, end func()) {
+	// The first plan of a watching client is live too, but an earlier session may have left files that are outdated.
+	q.undoesSaves = true
+
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 

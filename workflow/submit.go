@@ -68,7 +68,7 @@ func (w *Workflow) submit(
 		w.Project.AdmitToBackups(ctx, observe)
 	}
 
-	if !q.Live {
+	if !q.Live || p.Request.undoesSaves {
 		if err := w.Project.UndoSaves(ctx, p.Plan, observe); err != nil {
 			return Receipt{}, err
 		}

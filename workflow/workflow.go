@@ -7,7 +7,8 @@
 // These rules hold for every client:
 //
 //   - The manager only gets the plan that was shown. If that plan is out of date, the new one is shown instead.
-//   - No image, key or secret leaves this host, and no manager is replaced, before the plan is approved.
+//   - No new image, key or secret leaves this host, and no manager is replaced, before the plan is approved. Only the
+//     images that a server has lost are sent earlier, because it cannot make the plan without them.
 //   - Files that live reload has copied into a container are undone before any other plan keeps that container.
 //   - Live reload never applies a plan on its own that runs a start script which deletes data.
 package workflow
@@ -116,6 +117,9 @@ type Request struct {
 	DryRun bool
 	// Brief asks for a plan that is shown as a summary: it names the changed files, and in a lab no faults are simulated.
 	Brief bool
+
+	// undoesSaves is set if the files that live reload has copied are undone even for a live plan.
+	undoesSaves bool
 }
 
 // approval returns what the request says about a plan that was shown. The manager decides whether that is enough.
