@@ -64,7 +64,7 @@ func BenchmarkUpdate(b *testing.B) {
 	peer.write("compose.yaml", fmt.Sprintf(tutorialCompose, filepath.Base(peer.dir), peer.port))
 	b.Cleanup(func() { peer.try("docker", "compose", "down", "--volumes") })
 
-	up := func() { ours.up() }
+	up := func() { ours.run("roboconf", "up", "-d") }
 	composeUp := func() { peer.run("docker", "compose", "up", "-d", "--build") }
 	ours.measureUpdate(up)
 	peer.measureUpdate(composeUp)
