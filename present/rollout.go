@@ -152,7 +152,7 @@ func RolloutOptions(r status.RolloutStatus, command Command) []i18n.Text {
 	if r.NoReturn != "" {
 		abort = i18n.Textf("it cannot be aborted any more: %s", r.NoReturnText)
 	} else if r.Returning {
-		abort = i18n.Textf(`%s returns without waiting for "at least"`, command("back", "--at-once"))
+		abort = i18n.Textf(`%s returns without waiting for "at least"`, command("rollback", "--at-once"))
 	}
 
 	return slices.DeleteFunc([]i18n.Text{resume, promote, abort}, func(text i18n.Text) bool { return text == "" })

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"maps"
 	"regexp"
 	"slices"
 
@@ -15,7 +14,7 @@ import (
 
 var (
 	// flagBeforeValue matches a common flag whose value is the next argument.
-	flagBeforeValue = regexp.MustCompile(`^(-[yn]*[eC]|--(env|dir|at|to|site|lang))$`)
+	flagBeforeValue = regexp.MustCompile(`^(-[yn]*[eC]|--(env|dir|at|to|site|lang|project-directory))$`)
 	// completeFlag matches a common flag that has no value, or that includes it.
 	completeFlag = regexp.MustCompile(`^(-[yn]+|-[yn]*[eC].+|--(yes|dry-run|json)|--(env|dir|at|to|site|lang|json)=.*)$`)
 )
@@ -24,7 +23,7 @@ var (
 // word that is being typed stays as it is.
 func prepareArguments(root *cobra.Command, args []string) []string {
 	if len(args) < 2 || (args[0] != cobra.ShellCompRequestCmd && args[0] != cobra.ShellCompNoDescRequestCmd) {
-		return operate.SeparateProgram(root, commandFirst(root, preferFolderOverCommand(args)))
+		return operate.SeparateProgram(root, commandFirst(root, expandShortcut(preferFolderOverCommand(args))))
 	}
 
 	last := len(args) - 1
@@ -85,9 +84,11 @@ func subcommand(parent *cobra.Command, word string) *cobra.Command {
 	return nil
 }
 
-// laterCommands were added after "roboconf DIR" could open a folder with their name.
+// laterCommands are the commands and aliases that were added after "roboconf DIR" could open a folder with
+// their name.
 var laterCommands = []string{
 	"class", "config", "exec", "forward", "kit", "deploy", "restart", "stop", "start", "scale", "rollback", "releases",
+	"port", "validate", "simulate", "ps", "port-forward",
 }
 
 // preferFolderOverCommand returns the arguments with "./" before DIR in "roboconf DIR", if DIR is the folder of an
@@ -95,14 +96,18 @@ var laterCommands = []string{
 // its meaning.
 func preferFolderOverCommand(args []string) []string {
 	words := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg == "--plain" })
-	later := slices.AppendSeq(slices.Clone(laterCommands), maps.Values(aliases))
-	later = slices.DeleteFunc(later, func(word string) bool { return word == "back" || word == "history" })
-	if len(words) == 1 && slices.Contains(later, words[0]) && appdir.IsApplication(words[0]) {
+	if len(words) == 1 && isLaterWord(words[0]) && appdir.IsApplication(words[0]) {
 		args = slices.Clone(args)
 		args[slices.Index(args, words[0])] = "./" + words[0]
 	}
 
 	return args
+}
+
+// isLaterWord reports whether a word is one of laterCommands, or a shortcut.
+func isLaterWord(word string) bool {
+	_, length := findShortcut([]string{word})
+	return length > 0 || slices.Contains(laterCommands, word)
 }
 
 // hasJSONFlag reports whether the arguments have --json. It is for mistakes at which the parser stops before that flag.

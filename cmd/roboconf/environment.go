@@ -38,7 +38,7 @@ const (
 // variableUses has the commands that do not use ROBOCONF_ENV in the default way.
 var variableUses = map[variableUse][]string{
 	useQuietly: {
-		"status", "logs", "why", "history", "releases", "rules", "plan", "diff", "open", "doctor", "orphans",
+		"status", "logs", "why", "releases", "rules", "plan", "diff", "open", "doctor", "orphans",
 		"config list", "config get", "secret list", "secret show", "volume list", "backup list", "token list",
 		"dead-letters", "dead-letters list", "dead-letters show", "manage audit", "port",
 	},
@@ -145,7 +145,7 @@ func choosesEnvironment(cmd *cobra.Command, args []string) bool {
 		return false
 	}
 
-	if strings.Contains(cmd.Use, "[ENV") && !appdir.IsApplication(args[0]) {
+	if strings.Contains(cmd.Use, "[ENVIRONMENT]") && !appdir.IsApplication(args[len(args)-1]) {
 		return true
 	}
 

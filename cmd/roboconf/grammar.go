@@ -32,7 +32,7 @@ var helpGroups = []struct{ title, commands string }{
 // aliases maps commands at any level to the other name under which they are commonly known. A word with several
 // meanings is not an alias, and is only listed in commandSynonyms.
 var aliases = map[string]string{
-	"back": "rollback", "rollback": "back", "check": "validate", "sim": "simulate", "status": "ps", "releases": "history",
+	"rollback": "back", "check": "validate", "sim": "simulate", "status": "ps", "releases": "history",
 	"forward": "port-forward", "list": "ls", "remove": "rm",
 }
 
@@ -84,6 +84,7 @@ func applyGrammar(cmd *cobra.Command, s cli.Streams, h *reach.Host) {
 
 	resolveModelOfSite(cmd)
 	addCommonFlags(cmd)
+	addForeignFlags(cmd)
 	addEnvironmentDefault(cmd, s, h)
 	explainArgumentErrors(cmd, s)
 }

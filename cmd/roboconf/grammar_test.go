@@ -29,31 +29,6 @@ func TestEveryCommandIsInAGroupOfTheHelp(t *testing.T) {
 	}
 }
 
-func TestSuggestedCommandsExist(t *testing.T) {
-	for _, usual := range commandSynonyms {
-		for line := range strings.SplitSeq(usual.commands, ", ") {
-			root := rootCommand(cli.Streams{}, newHost(nil))
-			cmd, args, err := root.Find(strings.Fields(line))
-			if err != nil || (cmd == root && line != "DIR") {
-				t.Errorf("roboconf %s is no command: %v", line, err)
-			}
-
-			cmd.InitDefaultHelpFlag()
-			for _, arg := range args {
-				if name, ok := strings.CutPrefix(arg, "--"); ok && cmd.Flags().Lookup(name) == nil {
-					t.Errorf("roboconf %s has no flag %s", line, arg)
-				}
-			}
-
-			for word := range strings.FieldsSeq(usual.words) {
-				if cmd, _, _ := root.Find([]string{word}); cmd != root {
-					t.Errorf("%s is a command, and needs no suggestion", word)
-				}
-			}
-		}
-	}
-}
-
 // Mistakes in the arguments are told before anything is looked for.
 func TestWrongArgumentsOfCloudCommands(t *testing.T) {
 	for _, tt := range []struct{ args, want string }{

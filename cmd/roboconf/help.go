@@ -81,7 +81,7 @@ func helpCommand(s cli.Streams) *cobra.Command {
 				return cli.UnknownSubcommand(topic, rest)
 			}
 
-			return i18n.Errorf("unknown command %q; %s", rest[0], commandAdvice(topic, rest[0]))
+			return i18n.Errorf("unknown command %q; %s", rest[0], commandAdvice(topic, rest))
 		},
 		ValidArgsFunction: completeHelpTopics,
 	}

@@ -32,7 +32,7 @@ func TestPromotionToOpenStack(t *testing.T) {
 	clitest.Write(t, login, service.CloudsYAML("openstack"))
 	l.env = append(l.env, "OS_CLIENT_CONFIG_FILE="+login, "OS_CLOUD=openstack", "OS_REGION_NAME=")
 
-	t.Log(l.roboconf(t, "push -e staging", "env", "add", "staging", "--on", "openstack", "--yes", l.dir))
+	t.Log(l.roboconf(t, "deploy -e staging", "env", "add", "staging", "--on", "openstack", "--yes", l.dir))
 	plan := l.roboconf(t, "a router to public", "push", "--yes", "--to", "staging", l.dir)
 	t.Log(plan)
 	words := strings.Fields(plan)

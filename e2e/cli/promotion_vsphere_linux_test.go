@@ -36,7 +36,7 @@ func TestPromotionToVSphere(t *testing.T) {
 	u.env = append(u.env, "SSL_CERT_FILE="+authority, "GOVC_URL="+vcenter.URL, "GOVC_USERNAME="+vspheretest.User,
 		"GOVC_PASSWORD="+vspheretest.Password, "GOVC_INSECURE=", "GOVC_DATACENTER=", "GOVC_CLUSTER=", "GOVC_DATASTORE=")
 
-	u.roboconfIn(t, dir, "roboconf push -e staging", "env", "add", "staging", "--on", "vsphere")
+	u.roboconfIn(t, dir, "roboconf deploy -e staging", "env", "add", "staging", "--on", "vsphere")
 	written, err := os.ReadFile(filepath.Join(dir, ".roboconf", "targets", "staging.properties"))
 	if err != nil || !strings.Contains(string(written), "vmware.password = ${secret:") {
 		t.Fatalf("%v\n%s", err, written)

@@ -177,7 +177,7 @@ func (f Record) unresponsiveError() error {
 // startCommand returns the command that starts a manager for the deployment.
 func (f Record) startCommand() string {
 	if f.Environment != "" {
-		return shellword.Join("roboconf", "push", f.Source, "--to", f.Environment)
+		return shellword.Join("roboconf", "deploy", "-e", f.Environment, "-C", f.Source)
 	}
 	return shellword.Join("roboconf", "up", f.Source)
 }

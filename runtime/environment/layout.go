@@ -36,7 +36,7 @@ func OneServerAddedText(name string) i18n.Text {
 
 // PushCommand returns the command line that deploys an application to an environment.
 func PushCommand(dir, name string) string {
-	return shellword.Join("roboconf", "push", "-e", name) + folderFlag(dir)
+	return shellword.Join("roboconf", "deploy", "-e", name) + folderFlag(dir)
 }
 
 // UpCommand returns the command line that starts an application on this host.

@@ -65,7 +65,7 @@ func (c Check) Probe(place i18n.Text, probe func(properties map[string]string) e
 		if !c.Named && len(secret.References(value)) > 0 {
 			need.Unchecked = true
 			need.Problem = "not checked, because its secrets are not read here"
-			need.Fix = i18n.Textf("roboconf push -e %s", shellword.Join(c.Environment))
+			need.Fix = i18n.Textf("roboconf deploy -e %s", shellword.Join(c.Environment))
 			return need
 		}
 	}

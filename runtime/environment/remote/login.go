@@ -269,7 +269,7 @@ func (m *Manager) withAdvice(err error) error {
 	case errors.Is(err, api.ErrUnauthorized), errors.Is(err, api.ErrExpired):
 		return i18n.Errorf("ask %s: %w; its administrator makes a new one with roboconf token add", m.address, err)
 	case errors.Is(err, api.ErrNoApplication) && m.named.Dir != "":
-		return api.ErrNoDeployment.Errorf("ask %s: %v; roboconf push -e %s %s adds it",
+		return api.ErrNoDeployment.Errorf("ask %s: %v; roboconf deploy -e %s %s adds it",
 			m.address, err, shellword.Join(m.named.Environment), shellword.File(m.named.Dir))
 	}
 

@@ -68,10 +68,10 @@ func (c Selector) CommandWith(verb, arguments string) string {
 	return "roboconf " + verb + c.environmentFlag(verb) + " " + arguments
 }
 
-// Apply returns the command line that applies the files: roboconf up for a lab, and roboconf push for an environment.
+// Apply returns the command line that applies the files: roboconf up for a lab, and roboconf deploy for an environment.
 // flags are appended to it.
 func (c Selector) Apply(flags ...string) string {
-	words := []string{"push", "-e", c.Environment}
+	words := []string{"deploy", "-e", c.Environment}
 	if c.Environment == "" {
 		words = []string{"up"}
 	}

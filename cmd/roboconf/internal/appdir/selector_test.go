@@ -12,7 +12,7 @@ func TestAdvisedCommands(t *testing.T) {
 	for got, want := range map[string]string{
 		here.Apply():                      "roboconf up",
 		here.CommandWith("logs", "/db"):   "roboconf logs /db",
-		there.Apply("--apply", "12"):      "roboconf push -e prod --apply 12 'my $(shop)'",
+		there.Apply("--apply", "12"):      "roboconf deploy -e prod --apply 12 'my $(shop)'",
 		there.Command("down"):             "roboconf down 'my $(shop)' -e prod",
 		there.Complete("roboconf do x"):   "roboconf do -C 'my $(shop)' -e prod x",
 		SelectorOf("-x", "").Command("a"): "roboconf a ./-x",

@@ -34,7 +34,7 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 			"SSH, a cloud, a cluster or a container engine. Its settings are two plain files in the .roboconf " +
 			"folder, which you can commit.\n" +
 			"For environment variables, see roboconf config.",
-		Example: "  roboconf env add staging --on ec2\n  roboconf push -e staging",
+		Example: "  roboconf env add staging --on ec2\n  roboconf deploy -e staging",
 	}
 
 	cmd.AddCommand(envAddCommand(s, h), envListCommand(s, h), envPricesCommand(s, h), envRoleCommand(s, h),

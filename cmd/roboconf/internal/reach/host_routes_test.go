@@ -23,7 +23,7 @@ func hostsWithKey(reference string) string {
 func TestSecretsOfListedEnvironment(t *testing.T) {
 	c := reachtest.ConnectStaging(t, "", hostsWithKey("${exec:false}"))
 	p, err := client.Get(t.Context(), c, api.GetPreflight, api.PreflightQuery{})
-	if err != nil || len(p.Needs) != 1 || !strings.Contains(p.Needs[0].Fix.String(), "push -e staging") {
+	if err != nil || len(p.Needs) != 1 || !strings.Contains(p.Needs[0].Fix.String(), "deploy -e staging") {
 		t.Errorf("%+v, %v", p, err)
 	}
 

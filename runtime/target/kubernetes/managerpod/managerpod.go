@@ -82,7 +82,7 @@ func (p *Pod) findObstacle(ctx context.Context) (reason kubeapi.Obstacle, perman
 	var set kubeapi.StatefulSet
 	found, err := p.getOwnObject(ctx, &set)
 	if !found || set.Spec.Replicas == 0 {
-		return kubeapi.Obstacle{Text: i18n.Textf("its StatefulSet is missing or scaled to 0; roboconf push -e "+
+		return kubeapi.Obstacle{Text: i18n.Textf("its StatefulSet is missing or scaled to 0; roboconf deploy -e "+
 			"%s restores it", p.Environment)}, true, err
 	}
 
