@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,7 +40,13 @@ func commandName(cmd *cobra.Command) string {
 }
 
 // environmentFlag returns the flag from which a command reads its environment, or nil if it has none.
-func environmentFlag(cmd *cobra.Command) *pflag.Flag { return cmp.Or(cmd.Flag("at"), cmd.Flag("to")) }
+func environmentFlag(cmd *cobra.Command) *pflag.Flag {
+	if at := cmd.Flag("at"); at != nil && cli.HasOwnValue(at) {
+		return at
+	}
+
+	return cmd.Flag("to")
+}
 
 // replaceInHelp adds a spelling that takes the place of the declared flag in the help.
 func replaceInHelp(cmd *cobra.Command, declared *pflag.Flag, name, shorthand string) {

@@ -1,12 +1,14 @@
 package main
 
 import (
+	"io"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 )
 
@@ -139,6 +141,29 @@ func TestCommonFlagsMoveBehindTheCommand(t *testing.T) {
 	} {
 		if got := strings.Join(prepareArguments(root, strings.Fields(line)), " "); got != want {
 			t.Errorf("%s: got %s, want %s", line, got, want)
+		}
+	}
+}
+
+// Whichever spelling names the environment, ROBOCONF_ENV never replaces it.
+func TestFlagWinsOverTheDefaultEnvironment(t *testing.T) {
+	t.Setenv(appdir.EnvironmentVariable, "prod")
+
+	for _, c := range allCommands(rootCommand(cli.Streams{}, newHost(nil))) {
+		if environmentFlag(c) == nil {
+			continue
+		}
+
+		for _, spelling := range []string{"-e", "--at", "--to"} {
+			cmd, err := parseCommand(commandName(c) + " " + spelling + " staging")
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			_, err = applyEnvironmentVariable(cmd, cli.Streams{Err: io.Discard}, nil)
+			if got := environmentFlag(cmd).Value.String(); err != nil || got != "staging" {
+				t.Errorf("%s %s staging: the environment is %q: %v", commandName(c), spelling, got, err)
+			}
 		}
 	}
 }
