@@ -46,6 +46,7 @@ var budgets = map[string]time.Duration{
 	"e2e/swarm":          5 * time.Minute,
 	"e2e/vsphere":        2 * time.Minute,
 	"e2e/workbench":      3 * time.Minute,
+	"e2e/workflow":       time.Minute,
 }
 
 // defaultBudget is the budget of the e2e packages that are not in budgets.

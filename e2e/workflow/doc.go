@@ -1,0 +1,2 @@
+// Package workflow runs one table of scenarios against each client of the workflow.
+package workflow
