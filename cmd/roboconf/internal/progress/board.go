@@ -98,7 +98,7 @@ func (b *Board) Update(st api.Status, now time.Time) {
 			continue
 		}
 
-		e.row.Mark, e.row.Text = e.progress(serviceNamed(services, e.change.Name), st.Rollout.Began)
+		e.row.Mark, e.row.Text = e.progress(serviceNamed(services, e.change.Name), st)
 		if e.row.IsFinal() {
 			finished = append(finished, e)
 		}

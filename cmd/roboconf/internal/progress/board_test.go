@@ -42,6 +42,11 @@ func waiting(i *api.Instance)  { i.State = lifecycle.Unresolved }
 func stopping(i *api.Instance) { i.State = lifecycle.Stopping }
 func stopped(i *api.Instance)  { i.State = lifecycle.DeployedStopped }
 
+// runs returns the edit that makes a replica report its release.
+func runs(number int) func(*api.Instance) {
+	return func(i *api.Instance) { i.Release.Number = number }
+}
+
 func crashed(i *api.Instance) {
 	i.State = lifecycle.Starting
 	i.Failure = &api.Failure{Reason: "exit 1", ExitCode: 1}
@@ -113,6 +118,10 @@ func TestRowsFollowTheStatuses(t *testing.T) {
 			{statusOf(replica("web-surge", fresh)), "> web updating"},
 			{statusOf(replica("web", fresh), replica("web-surge", fresh)), "> web updating"},
 			{statusOf(replica("web", fresh)), "+ web updated"},
+		}},
+		"the old container restarts before it is replaced": {change("web", api.ServiceUpdate, 1, 1), []step{
+			{statusOf(replica("web", fresh, runs(release-1))), ". web waiting"},
+			{statusOf(replica("web", fresh, runs(release))), "+ web updated"},
 		}},
 		"update in turn": {change("web", api.ServiceUpdate, 2, 2), []step{
 			{statusOf(replica("web-1", starting), replica("web-2", outdated)), "> web 0/2 updated"},

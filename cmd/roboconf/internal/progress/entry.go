@@ -2,15 +2,14 @@ package progress
 
 import (
 	"slices"
-	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-// progress returns the row of a service during a rollout that began at a time of the manager's clock.
-func (e *entry) progress(s api.Service, began time.Time) (Mark, i18n.Text) {
+// progress returns the row of a service during the rollout that a status describes.
+func (e *entry) progress(s api.Service, st api.Status) (Mark, i18n.Text) {
 	summary := present.Service(s)
 
 	switch {
@@ -21,7 +20,7 @@ func (e *entry) progress(s api.Service, began time.Time) (Mark, i18n.Text) {
 	case e.change.Action == api.ServiceRemove:
 		return Working, "[[progress]]removing"
 	case e.change.Action == api.ServiceUpdate:
-		return e.updateProgress(s, began)
+		return e.updateProgress(s, st)
 	case summary.State.Ready() && e.hasAllReplicas(s):
 		return e.result(s)
 	case summary.State.Ready():
@@ -42,9 +41,9 @@ func (e *entry) hasAllReplicas(s api.Service) bool {
 }
 
 // updateProgress implements progress for a service that is updated.
-func (e *entry) updateProgress(s api.Service, began time.Time) (Mark, i18n.Text) {
+func (e *entry) updateProgress(s api.Service, st api.Status) (Mark, i18n.Text) {
 	summary := present.Service(s)
-	updated := countUpdated(s, began)
+	updated := countUpdated(s, st)
 
 	switch {
 	case updated == len(s.Replicas) && updated > 0 && e.hasAllReplicas(s):
@@ -60,11 +59,14 @@ func (e *entry) updateProgress(s api.Service, began time.Time) (Mark, i18n.Text)
 	return Working, "[[progress]]updating"
 }
 
-// countUpdated returns the number of lasting replicas that have become ready with the new release since it began.
-func countUpdated(s api.Service, began time.Time) (count int) {
+// countUpdated returns the number of lasting replicas that have become ready with the new release during its rollout.
+func countUpdated(s api.Service, st api.Status) (count int) {
 	for _, r := range s.Replicas {
 		replica := present.Replica(r)
-		if replica.State.Ready() && replica.Outdated == 0 && replica.Since.After(began) && !r.Temporary() {
+
+		// A replica whose container is going to be replaced is not marked as outdated. An older manager names no release.
+		isOld := replica.Outdated > 0 || (r.Release.Number != 0 && r.Release.Number != st.Release.Number)
+		if replica.State.Ready() && !isOld && replica.Since.After(st.Rollout.Began) && !r.Temporary() {
 			count++
 		}
 	}
