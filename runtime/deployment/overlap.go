@@ -7,9 +7,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/model/services"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/environment"
@@ -42,6 +44,8 @@ type serviceFacts struct {
 	wantTrial bool
 	// needsOwnAddress is true if clients reach the service at a published port, or may remember its address.
 	needsOwnAddress bool
+	// isMentioned is true if the variables or the command of another service have one of its host names.
+	isMentioned bool
 	// isMovable is true if the running program does not depend on the path of its instance. See isMovable.
 	isMovable bool
 
@@ -113,9 +117,17 @@ func overlapFor(s serviceFacts) plan.Overlap {
 }
 
 // allowsSuccessor reports whether the temporary replica may stay as the container of the service, so that the new
-// version starts only once.
+// version starts only once. Such a replica has the host names of the service before it is ready, so no other service
+// may call it by name.
 func (s serviceFacts) allowsSuccessor() bool {
-	return overlapFor(s) == plan.OverlapServing && s.isMovable && !s.needsOwnAddress
+	return overlapFor(s) == plan.OverlapServing && s.isMovable && !s.needsOwnAddress && !s.isMentioned
+}
+
+// isMentioned reports whether another service seems to call the instance at a path by its host name, although it
+// declares no dependency.
+func isMentioned(all *services.Map, path string) bool {
+	own := all.At(path)
+	return own != nil && slices.ContainsFunc(all.Guessed, func(d services.Dependency) bool { return d.To == own.Name })
 }
 
 // isMovable reports whether the program of an image can keep running when its instance gets another path. Scripts,
@@ -196,6 +208,7 @@ func (p *planner) planOverlaps(
 	graph := c.deployedFiles.App.Graph
 	wanted := wantedProperties(c)
 	instances := plan.PermanentInstances(c.Before.Statuses)
+	allServices := sync.OnceValue(func() *services.Map { return services.Of(c.deployedFiles.App) })
 	onEngine := p.capabilities.VolumeSearcher != nil
 	rollsBack := p.environmentChanges(files).Rollback == environment.RollbackOn
 
@@ -227,6 +240,7 @@ func (p *planner) planOverlaps(
 		facts.storage = inspectStorage(ctx, p.capabilities.VolumeSearcher, spec, wanted[path], facts.surgeRequested)
 
 		facts.isMovable = isMovable(c.deployedFiles, st.Component, wanted[path])
+		facts.isMentioned = isMentioned(allServices(), st.Path)
 
 		result.kinds[path] = overlapFor(facts)
 		result.successors[path] = onEngine && facts.allowsSuccessor()

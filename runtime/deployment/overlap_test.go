@@ -113,6 +113,9 @@ func TestReplicaOnlyStaysIfNothingDependsOnTheOldContainer(t *testing.T) {
 		"proxied, and called by name": {
 			callers: plan.CallersByName, change: func(s *serviceFacts) { s.getsRequests = true },
 		},
+		"its host name in a variable": {
+			callers: plan.CallersFollow, change: func(s *serviceFacts) { s.isMentioned = true },
+		},
 		"a recipe with scripts": {callers: plan.CallersFollow, change: func(s *serviceFacts) { s.isMovable = false }},
 		"written files":         {callers: plan.CallersFollow, change: func(s *serviceFacts) { s.hasWrittenFiles = true }},
 		"a database": {
