@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 )
@@ -52,6 +53,10 @@ func (o Outcome) Err() error {
 	switch {
 	case o.Succeeded():
 		return nil
+	case o.Result == RolledBack && o.Status.Rollback != nil:
+		return i18n.Errorf("%s", present.RolledBack(*o.Status.Rollback))
+	case o.Result == RolledBack: // an older manager
+		return i18n.Errorf("Update failed; rolled back to the previous release.")
 	case o.Reason != "":
 		return i18n.Errorf("%s", o.Reason)
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/roboconf/workbench/runtime/api"
@@ -97,6 +98,15 @@ func TestResultsOfFollow(t *testing.T) {
 				t.Errorf("the status of the failure is %+v", o.Failed)
 			}
 		})
+	}
+}
+
+func TestErrorOfARollbackSaysSo(t *testing.T) {
+	for _, rollback := range []*api.Rollback{nil, {From: 3, To: 2, Cause: "web has exited"}} {
+		err := workflow.Outcome{Result: workflow.RolledBack, Status: api.Status{Rollback: rollback}}.Err()
+		if err == nil || errors.Is(err, api.ErrStuck) || !strings.Contains(err.Error(), "rolled back") {
+			t.Errorf("%+v: got %v", rollback, err)
+		}
 	}
 }
 

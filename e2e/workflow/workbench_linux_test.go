@@ -157,7 +157,7 @@ func (w *workbench) finish(e ending) {
 	case declined:
 		w.term.Hides("y   Yes")
 	case failed:
-		w.await(`(?i)rolled back`)
+		w.await(`(?s)Not done: .*rolled back.*Esc: close`)
 	}
 }
 
