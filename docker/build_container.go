@@ -128,7 +128,7 @@ func (e *Engine) awaitRemoval(ctx context.Context, name string) error {
 		return nil
 	case err := <-gone.Error:
 		if !isNotFound(err) {
-			return i18n.Errorf("wait for the end of the container %s: %w", name, err)
+			return i18n.Errorf("wait for the container %s to exit: %w", name, err)
 		}
 	}
 

@@ -72,7 +72,7 @@ func (h *Handler) belongsToOtherUser(labels map[string]string) bool {
 // describe returns the name of a machine's deployment as it is shown to reader. It includes the user if that is not the
 // reader.
 func (o Owner) describe(k target.Key, reader Owner) i18n.Text {
-	name := i18n.Textf("the lab of %s", k.App)
+	name := i18n.Textf("the local deployment of %s", k.App)
 	if o.Environment != "" {
 		name = i18n.Textf("%s in %s", k.App, o.Environment)
 	}

@@ -240,7 +240,7 @@ func (h *Handler) assignPorts(
 				Scope:  k.Scope,
 				Class:  target.Conflict,
 				Err:    i18n.Errorf("port %s of this host is in use", strconv.Itoa(int(port))),
-				Fix:    "stop the program that uses it, or push with --free-ports, which changes the address",
+				Fix:    "stop the program that uses it, or deploy with --free-ports, which changes the address",
 			}
 		}
 

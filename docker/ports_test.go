@@ -40,7 +40,7 @@ func TestStoppedMachineHoldsItsPort(t *testing.T) {
 	c := container.Summary{Labels: labels, State: container.StateExited}
 	got := portHolders(c, target.Key{Domain: "b", App: "shop"}, Owner{ID: "2", Source: "/shop"})
 	if len(got) != 1 || got[0].PublishedPort != port.declared || got[0].Sibling ||
-		got[0].Name.String() != "the lab of shop (user ann, /shop)" {
+		got[0].Name.String() != "the local deployment of shop (user ann, /shop)" {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -25,7 +25,7 @@ import (
 func (e *Engine) Processor(ctx context.Context) (string, error) {
 	version, err := e.api.ServerVersion(ctx, client.ServerVersionOptions{})
 	if err != nil {
-		return "", i18n.Errorf("ask for the processor of the engine: %w", shortenError(err))
+		return "", i18n.Errorf("ask for the CPU architecture of the engine: %w", shortenError(err))
 	}
 	if version.Os == "windows" {
 		return "", i18n.Errorf("the engine at %s runs Windows containers; switch it to Linux containers", e.host)

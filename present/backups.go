@@ -18,7 +18,7 @@ func Backup(b *api.BackupStatus, now time.Time) []i18n.Text {
 	case b == nil:
 		return nil
 	case b.Place == "":
-		return []i18n.Text{"backup: none, because the environment has no line backup"}
+		return []i18n.Text{"backup: none; the environment file has no backup setting"}
 	case b.Last.IsZero():
 		return []i18n.Text{i18n.Textf("backup: none yet in %s", b.Place)}
 	}

@@ -70,7 +70,7 @@ func Diff(d api.Diff) (lines []DiffLine) {
 	}
 
 	if d.Old.Commit != "" && d.Old.Commit != d.New.Commit {
-		add(DiffPlain, i18n.Textf("former commit: %s", Commit(d.Old)))
+		add(DiffPlain, i18n.Textf("previous commit: %s", Commit(d.Old)))
 	}
 	if d.New.Commit != "" {
 		add(DiffPlain, i18n.Textf("commit: %s", Commit(d.New)))
@@ -95,10 +95,10 @@ func Diff(d api.Diff) (lines []DiffLine) {
 }
 
 var omissionTexts = map[api.Omission]i18n.Text{
-	api.OmitPrivate:     "not shown: such a file may have secrets",
-	api.OmitBinary:      "not shown: it is no text",
+	api.OmitPrivate:     "not shown: this file may contain secrets",
+	api.OmitBinary:      "not shown: binary file",
 	api.OmitLarge:       "not shown: the file or the change is too large",
-	api.OmitRole:        "not shown: lines need the role author",
+	api.OmitRole:        "not shown: reading the content requires the author role",
 	api.OmitUnavailable: "not shown: its content was not kept",
 }
 
@@ -112,8 +112,8 @@ func diffGapNote(d api.Diff) i18n.Text {
 	case len(d.Files)+len(d.Values) > 0:
 		return ""
 	case len(d.Images) > 0:
-		return i18n.Textf("no file of the project differs; the image of %s has changed for another reason, "+
-			"such as its base or an ignored file", images)
+		return i18n.Textf("no project file has changed; the image of %s has changed for another reason, such as "+
+			"its base image or an ignored file", images)
 	}
 
 	return "no file and no value differs; secrets and targets are not compared"
@@ -129,7 +129,7 @@ func missingSourceAdvice(d api.Diff) i18n.Text {
 	}):
 		return "it was not recorded"
 	case cmp.Or(d.Old.Snapshot, d.New.Snapshot) != "":
-		return "only the computer that sent it keeps what was not committed"
+		return "uncommitted changes are only on the computer that deployed them"
 	}
 
 	return i18n.Textf("in a clone with both commits, run git diff %s %s", ShortCommit(d.Old), ShortCommit(d.New))

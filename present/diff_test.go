@@ -19,7 +19,7 @@ func TestDiffSaysWhatItLacks(t *testing.T) {
 		"no file and no value differs": {From: 1},
 		"it was not recorded":          {From: 1, Images: web, New: b},
 		"git diff aaaaaaa bbbbbbb":     {From: 1, Images: web, Old: a, New: b},
-		"only the computer that sent":  {From: 1, Images: web, Old: a, New: api.Origin{Snapshot: "c"}},
+		"only on the computer that":    {From: 1, Images: web, Old: a, New: api.Origin{Snapshot: "c"}},
 		"for another reason":           {From: 1, Images: web, Source: true},
 	} {
 		if got := fmt.Sprint(Diff(d)); !strings.Contains(got, want) {
@@ -30,7 +30,7 @@ func TestDiffSaysWhatItLacks(t *testing.T) {
 
 func TestPlanBeginsWithVisitorsAndCosts(t *testing.T) {
 	lines := []planline.Line{planline.Warningf("a use"), planline.Notef("4 EUR").About(planline.Cost)}
-	if got := fmt.Sprint(PlanLead(lines, &visit.Result{})); got != "[no interruption for visitors 4 EUR] [! a use]" {
+	if got := fmt.Sprint(PlanLead(lines, &visit.Result{})); got != "[no interruption for users 4 EUR] [! a use]" {
 		t.Error(got)
 	}
 }

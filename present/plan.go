@@ -20,12 +20,11 @@ func PlanHeading(p api.Plan) (heading []i18n.Text, stepsFollow bool) {
 	if p.Retargeted && p.Blocked() != nil {
 		add("the targets of the environment changed")
 	} else if p.Retargeted {
-		add("the targets of the environment changed; machines that exist stay, new ones use them; " +
-			"expires and allow apply to all")
+		add("the targets of the environment changed; only new machines use them, but expires and allow apply to all")
 	}
 
 	if len(p.Unknown) > 0 {
-		add(i18n.Textf("the present state of %s is not known; the files are compared with the last known one",
+		add(i18n.Textf("the current state of %s is unknown, so the plan assumes the last known state",
 			strings.Join(p.Unknown, ", ")))
 	}
 
@@ -42,27 +41,27 @@ func PlanHeading(p api.Plan) (heading []i18n.Text, stepsFollow bool) {
 func planSummary(p api.Plan) (summary i18n.Text, stepsFollow bool) {
 	switch {
 	case p.Empty && len(p.Unknown) > 0 && len(p.ChangedSettings) == 0:
-		return "the files do not differ from it; roboconf status says why it is not known", false
+		return "no changes since that state; run roboconf status to see why it is unknown", false
 	case p.Blocked() != nil:
-		return "these steps cannot be done:", true
+		return "this plan cannot be applied:", true
 	case p.Rollout != nil && len(p.Steps) == 0:
 		return Rollout(*p.Rollout), true
 	case p.Rollout != nil:
-		return i18n.Textf("%s; this is left to do:", Rollout(*p.Rollout)), true
+		return i18n.Textf("%s; remaining steps:", Rollout(*p.Rollout)), true
 	case p.Empty && len(p.Behind) > 0:
 		return "nothing to do, but instances run older files:", true
 	case p.Empty && planline.HasTopic(p.Lines, planline.MachineDiffers):
 		return "nothing to do, but machines differ from the files:", true
 	case p.Empty && len(p.ChangedSettings) > 0:
-		return "no instance changes, but settings do:", true
+		return "only settings change:", true
 	case p.Empty:
 		return "nothing to do, the deployment is up to date", false
 	case p.New:
-		return "not deployed yet, these steps will be done:", true
+		return "not deployed yet; planned steps:", true
 	}
 
-	kept := i18n.Plural(p.Kept, "%d instance does not change", "%d instances do not change")
-	return i18n.Textf("the deployment differs from the files; %s, these steps will be done:", kept), true
+	kept := i18n.Plural(p.Kept, "%d instance unchanged", "%d instances unchanged")
+	return i18n.Textf("changes to apply (%s):", kept), true
 }
 
 // PlanLead splits the lines of a plan. lead has the lines that are shown first: why the plan is refused, what the
@@ -111,7 +110,7 @@ func Conflict(c api.Conflict) []planline.Line {
 	}
 
 	for _, fix := range c.Cures {
-		lines = append(lines, i18n.Textf("This gives a plan: %s", fix.Text))
+		lines = append(lines, i18n.Textf("Possible fix: %s", fix.Text))
 		for _, g := range fix.Gaps {
 			lines = append(lines, i18n.Textf("  %s", gapText(g)))
 		}

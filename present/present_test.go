@@ -31,7 +31,7 @@ func TestPlanHeading(t *testing.T) {
 			"nothing to do, but machines differ from the files:",
 			true,
 		},
-		{api.Plan{Lines: about(planline.NoInstances)}, "these steps cannot be done:", true},
+		{api.Plan{Lines: about(planline.NoInstances)}, "this plan cannot be applied:", true},
 		{
 			api.Plan{Empty: true, Retargeted: true, Blockers: []i18n.Text{"x"}},
 			"the targets of the environment changed",
@@ -39,7 +39,7 @@ func TestPlanHeading(t *testing.T) {
 		},
 		{
 			api.Plan{Kept: 1},
-			"the deployment differs from the files; 1 instance does not change, these steps will be done:",
+			"changes to apply (1 instance unchanged):",
 			true,
 		},
 	} {
@@ -70,11 +70,11 @@ func TestRollout(t *testing.T) {
 	r.State = status.RolloutPaused
 	wantText(t, RolloutStage(r), "rollout paused 0/3: stage")
 	wantText(t, RolloutAdvice(r, command),
-		"continue rollout goes on; promote rollout passes the gate; abort rollout returns to the last good release")
+		"continue rollout resumes it; promote rollout passes the gate; abort rollout rolls back to the last good release")
 
 	r.Failed = true
 	r.Returning = true
-	wantText(t, Rollout(r), "rollout 2 (the way back) failed, upgraded 0 of 3 (reason)")
+	wantText(t, Rollout(r), "rollout 2 (rollback) failed, upgraded 0 of 3 (reason)")
 	wantText(t, RolloutTag(status.Status{Surge: true, Age: rollout.New, Weight: new(13)}), "surge new w13")
 }
 

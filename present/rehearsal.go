@@ -27,11 +27,11 @@ func Rehearsal(r api.Rehearsal) (lines []planline.Line) {
 	}
 
 	for _, l := range r.Losses {
-		lines = append(lines, planline.Warningf("step %d may lose the data of %s for good", l.Number, l.Path))
+		lines = append(lines, planline.Warningf("step %d may permanently delete the data of %s", l.Number, l.Path))
 	}
 
 	if r.Losses == nil && r.Lost > 0 { // an older manager only reports the first loss
-		lines = append(lines, planline.Warningf("from step %d on, data may be lost for good", r.Lost))
+		lines = append(lines, planline.Warningf("from step %d on, data may be lost permanently", r.Lost))
 	}
 
 	if r.Phases != nil {
@@ -44,7 +44,7 @@ func Rehearsal(r api.Rehearsal) (lines []planline.Line) {
 
 	takes := i18n.Textf("takes about %s", formatRoughSpan(r.Lasts))
 	if r.Back > 0 {
-		takes = i18n.Textf("takes about %s, the way back %s", formatRoughSpan(r.Lasts), formatRoughSpan(r.Back))
+		takes = i18n.Textf("takes about %s, a rollback %s", formatRoughSpan(r.Lasts), formatRoughSpan(r.Back))
 	}
 
 	switch {
@@ -56,7 +56,7 @@ func Rehearsal(r api.Rehearsal) (lines []planline.Line) {
 		return lines
 	}
 
-	return append(lines, planline.Notef("%s; times are guesses, see roboconf calibrate", takes))
+	return append(lines, planline.Notef("%s; times are estimates, see roboconf calibrate", takes))
 }
 
 // outageLines returns a line for each distinct length of an outage. The shortest outages share the last line.
@@ -64,8 +64,8 @@ func outageLines(r api.Rehearsal) (lines []planline.Line) {
 	const limit = 4
 	var exact, longest i18n.Text = "stops for about %s: %s", "stops for up to %s: %s"
 	if r.Visitor != nil && r.Visitor.Unnoticed() {
-		exact = "restarts in about %s, unnoticed by visitors: %s"
-		longest = "restarts in up to %s, unnoticed by visitors: %s"
+		exact = "restarts in about %s, without downtime: %s"
+		longest = "restarts in up to %s, without downtime: %s"
 	}
 
 	for rest := r.Outages; len(rest) > 0; {
@@ -103,7 +103,7 @@ func outageLines(r api.Rehearsal) (lines []planline.Line) {
 // phaseLines returns the result of the simulation of a plan with phases.
 func phaseLines(r api.Rehearsal) (lines []planline.Line) {
 	if r.Unfinished != "" {
-		lines = append(lines, planline.Warningf("the simulated rollout does not end: %s", r.Unfinished))
+		lines = append(lines, planline.Warningf("the simulated rollout does not finish: %s", r.Unfinished))
 	}
 
 	for _, v := range r.Violations {
@@ -120,7 +120,7 @@ func phaseLines(r api.Rehearsal) (lines []planline.Line) {
 
 	lines = append(lines, planline.Notef(rehearsalSummary(r)))
 	if n := len(r.Skipped); n > 0 {
-		lines = append(lines, planline.Notef("faults that were not tried, to save time: %d of %d", n, n+r.Faults))
+		lines = append(lines, planline.Notef("faults that were not tested, to save time: %d of %d", n, n+r.Faults))
 	}
 
 	if r.Promotions > 0 {
@@ -129,10 +129,10 @@ func phaseLines(r api.Rehearsal) (lines []planline.Line) {
 	}
 
 	if r.Back > 0 {
-		lines = append(lines, planline.Notef("the way back takes about %s", formatRolloutSpan(r.Back)))
+		lines = append(lines, planline.Notef("a rollback takes about %s", formatRolloutSpan(r.Back)))
 	}
 	if !r.Profiled {
-		lines = append(lines, planline.Notef("times are guesses, see roboconf calibrate"))
+		lines = append(lines, planline.Notef("times are estimates, see roboconf calibrate"))
 	}
 
 	return lines
@@ -149,12 +149,12 @@ func Faults(r api.Rehearsal) (lines []planline.Line) {
 	}
 
 	for _, t := range r.Skipped {
-		lines = append(lines, planline.Notef("not tried: %s at step %d (%s)", faultText(t.Fault), t.Number, t.Kind))
+		lines = append(lines, planline.Notef("not tested: %s at step %d (%s)", faultText(t.Fault), t.Number, t.Kind))
 	}
 
 	switch {
 	case r.Untried > 0:
-		return append(lines, planline.Notef("steps that were not tried, to save time: %d", r.Untried))
+		return append(lines, planline.Notef("steps that were not tested, to save time: %d", r.Untried))
 	case lines == nil && !r.Abandoned:
 		return []planline.Line{
 			planline.Notef("if network, agents or manager fail for a minute, the result is the same"),
@@ -228,7 +228,7 @@ func Visitor(r *visit.Result) []planline.Line {
 		return nil
 	}
 	if r.Unnoticed() {
-		return []planline.Line{planline.Notef("no interruption for visitors")}
+		return []planline.Line{planline.Notef("no interruption for users")}
 	}
 
 	return []planline.Line{planline.Notef(r.Words())}

@@ -14,7 +14,7 @@ import (
 func Rollout(r status.RolloutStatus) i18n.Text {
 	name := i18n.Textf("rollout %d", r.ID)
 	if r.Returning {
-		name = i18n.Textf("rollout %d (the way back)", r.ID)
+		name = i18n.Textf("rollout %d (rollback)", r.ID)
 	}
 
 	progress := i18n.Textf("upgraded %d of %d", r.Upgraded, r.Upgrades)
@@ -141,14 +141,14 @@ func RolloutOptions(r status.RolloutStatus, command Command) []i18n.Text {
 
 	var resume, promote i18n.Text
 	if r.State == status.RolloutPaused {
-		resume = i18n.Textf("%s goes on", command("do", "continue rollout"))
+		resume = i18n.Textf("%s resumes it", command("do", "continue rollout"))
 	}
 
 	if r.Stage != "" {
 		promote = PromotionAdvice(command)
 	}
 
-	abort := i18n.Textf("%s returns to the last good release", command("do", "abort rollout"))
+	abort := i18n.Textf("%s rolls back to the last good release", command("do", "abort rollout"))
 	if r.NoReturn != "" {
 		abort = i18n.Textf("it cannot be aborted any more: %s", r.NoReturnText)
 	} else if r.Returning {

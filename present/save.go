@@ -31,7 +31,7 @@ var saveResultFormats = [saveResultCount]i18n.Text{
 	Restarted: "[[save]]restarted %s",
 	Copied:    "copied to %s",
 	Mounted:   "mounted in %s",
-	Left:      "left to the reloader of %s",
+	Left:      "left to the auto-reloader of %s",
 	Waits:     "will reach %s at the next start",
 }
 
@@ -103,10 +103,10 @@ func (s Save) resultText() i18n.Text {
 	case s.Rebuild:
 		return s.withDuration("the last release needs no change")
 	case s.Migration:
-		return "no job of the project can run now"
+		return "none of the project's jobs can run now"
 	}
 
-	return s.withDuration("nothing that runs has changed")
+	return s.withDuration("no running service is affected")
 }
 
 // Released returns the line for a save whose plan has finished. started tells whether the application runs.

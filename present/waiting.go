@@ -34,7 +34,7 @@ func Troubles(w api.Waiting) (troubles [][]planline.Line) {
 	const maxConsoles = 3 // further machines of one image rarely say anything else
 	consoles := groupMachines(w, func(p api.Progress) string { return strings.Join(p.Console, "\n") })
 	for _, group := range consoles[:min(len(consoles), maxConsoles)] {
-		lines := []planline.Line{planline.Notef("the console of %s ends with:", api.Few(pathsOf(group)))}
+		lines := []planline.Line{planline.Notef("last console output of %s:", api.Few(pathsOf(group)))}
 		for _, line := range group[0].Console {
 			lines = append(lines, planline.Line{Kind: planline.Output, Text: i18n.Raw("  | " + line)})
 		}

@@ -32,7 +32,7 @@ func TestWaiting(t *testing.T) {
 
 	want := []string{
 		"booting: /a 0s, /b 41s, /c 1m22s, /d 2m3s (+1)", "running recipes: /f 3h20m", "/a, /b, /c, /d (+1): no way",
-		"the console of /a, /b, /c, /d (+1) ends with:", "  | login:", "3 machines run and cost money: /a, /b, /g",
+		"last console output of /a, /b, /c, /d (+1):", "  | login:", "3 machines run and cost money: /a, /b, /g",
 	}
 
 	if !slices.Equal(got, want) {
@@ -45,8 +45,8 @@ func TestRehearsalOfAnEarlierManager(t *testing.T) {
 	r := api.Rehearsal{Lasts: 200e9, Lost: 2, Steps: []api.RehearsedStep{{Number: 2, Lasts: 5e9, Healthy: 7, Kept: 9}}}
 
 	want := []string{
-		"step 2 stops 2 of 9 instances for about 5s", "! from step 2 on, data may be lost for good",
-		"takes about 3 min; times are guesses, see roboconf calibrate",
+		"step 2 stops 2 of 9 instances for about 5s", "! from step 2 on, data may be lost permanently",
+		"takes about 3 min; times are estimates, see roboconf calibrate",
 	}
 
 	if got := planline.Strings(Rehearsal(r)); !slices.Equal(got, want) {
@@ -72,7 +72,7 @@ func TestManyOutages(t *testing.T) {
 
 func TestOutageAgreesWithTheVisitor(t *testing.T) {
 	for interrupted, want := range map[bool]string{
-		true: "stops for about 6s: /a", false: "restarts in about 6s, unnoticed by visitors: /a",
+		true: "stops for about 6s: /a", false: "restarts in about 6s, without downtime: /a",
 	} {
 		r := api.Rehearsal{
 			Outages: []api.Outage{{Path: "/a", Lasts: 6e9}},

@@ -44,7 +44,8 @@ func checkQuery(q api.PlanQuery, environment string) error {
 	case q.Live && q.AtOnce:
 		return api.ErrBadRequest.Errorf("live reload has its own order: leave out atOnce")
 	case q.Live && environment != "":
-		return api.ErrRefused.Errorf("saved files are never applied to the environment %s; push them", environment)
+		return api.ErrRefused.Errorf("saved files are never applied to the environment %s; use roboconf deploy",
+			environment)
 	case q.ForOneOff && len(q.Services) != 1:
 		return api.ErrBadRequest.Errorf("a one-off command needs exactly one service")
 	case len(q.Services) > 0 && q.Back:
@@ -229,7 +230,7 @@ func (d managedApp) reportRelease(ctx context.Context, release int, untilStarted
 	}
 
 	if err != nil {
-		return i18n.Errorf("the way back failed: %w", err)
+		return i18n.Errorf("the rollback failed: %w", err)
 	}
 
 	return nil

@@ -202,7 +202,7 @@ func TestSituationsThatFailARequest(t *testing.T) {
 var lateErrors = map[api.Code]error{
 	"backup_key": api.ErrBackupKey, // it needs a container engine, see backup_server.txtar
 
-	"stuck":      fmt.Errorf("the way back failed: %w", api.ErrStuck),
+	"stuck":      fmt.Errorf("the rollback failed: %w", api.ErrStuck),
 	"replaced":   api.ErrReplaced.Errorf("release 1 was replaced by release 2"),
 	"incomplete": fmt.Errorf("%w: the host one could not be asked", api.ErrIncomplete),
 	"hosts_away": &removal.HostsAwayError{Hosts: []string{"one"}},

@@ -204,7 +204,7 @@ func (g *Gateway) ensureManager(
 	switch {
 	case isManaged && !st.Background && (outdated || st.Version == ""):
 		return false,
-			i18n.Errorf("%w (process %d), an older version: end it with Ctrl-C or roboconf down, then run this again",
+			i18n.Errorf("%w (process %d), an older version: stop it with Ctrl-C or roboconf down, then run this again",
 				api.ErrHeld, st.Pid)
 	case isManaged && !st.Background, !outdated && !retargeted:
 	default:
@@ -234,7 +234,7 @@ func (g *Gateway) ensureManager(
 		l.Broker = ""
 		return false, joinDeployment(ctx, l, f, progress)
 	case findErr != nil && err == nil:
-		err = i18n.Errorf("start the manager: it ended at once")
+		err = i18n.Errorf("start the manager: it exited immediately")
 	}
 
 	return true, err

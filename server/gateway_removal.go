@@ -36,7 +36,7 @@ func (g *Gateway) handleRemoval(ctx context.Context, q api.RemovalRequest, send 
 
 	f, err := host.Down(ctx, g.Reference, silent, progress, q.Lost...)
 	for left := maxRestarts; errors.Is(err, api.ErrManagerEnded) && left > 0; left-- {
-		progress.Report("the manager ended unexpectedly")
+		progress.Report("the manager exited unexpectedly")
 		if len(q.Lost) == 0 {
 			g.startManagerForRemoval(ctx, f, progress.Report)
 		}

@@ -115,7 +115,7 @@ func TestAPlanWithoutFilesKnowsWhatWasUploaded(t *testing.T) {
 			}
 		}
 
-		const warning = "! token:author has sent release 2 from another folder"
+		const warning = "! token:author deployed release 2 from another folder"
 		if p := d.owner.plan(); p.Empty || !strings.Contains(strings.Join(planline.Strings(p.Lines), "\n"), warning) {
 			t.Errorf("the plan for the folder of the owner is %q", p.Lines)
 		}

@@ -43,7 +43,7 @@ func (d managedApp) startReleaseWhenFree(
 			return number, err
 		}
 
-		send(api.ApplyPart{Kind: api.PartWaiting, Text: i18n.Textf("waiting for another push: %s", other)})
+		send(api.ApplyPart{Kind: api.PartWaiting, Text: i18n.Textf("waiting for another deployment: %s", other)})
 
 		if err := d.AwaitOtherPush(ctx); err != nil {
 			return 0, err

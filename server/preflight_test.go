@@ -128,7 +128,7 @@ func TestSecondPushWaitsForTheFirst(t *testing.T) {
 		d, finish := duringPush(t)
 
 		if lines := strings.Join(d.plan().English, "\n"); !strings.Contains(lines,
-			"waits for it: release 2, which ann pushed") {
+			"to finish: release 2, which ann deployed") {
 			t.Errorf("the plan does not name the other push:\n%s", lines)
 		}
 
@@ -136,7 +136,7 @@ func TestSecondPushWaitsForTheFirst(t *testing.T) {
 		go func() { followed <- d.send("GET /v1/rollout?release=2&started=true") }()
 
 		time.AfterFunc(30*time.Second, finish)
-		if first := d.ok(applyAndWait).lines[0]; !strings.Contains(first, "waiting for another push") {
+		if first := d.ok(applyAndWait).lines[0]; !strings.Contains(first, "waiting for another deployment") {
 			t.Errorf("the response begins with %s", first)
 		}
 
@@ -187,7 +187,7 @@ func TestBackDoesNotWaitForAPush(t *testing.T) {
 		d, _ := duringPush(t)
 
 		lines := strings.Join(d.ok(`POST /v1/apply {"back": true, "detach": true}`, confirming(ordinary)).lines, "\n")
-		if strings.Contains(lines, "another push") || !strings.Contains(lines, `"release":3`) {
+		if strings.Contains(lines, "another deployment") || !strings.Contains(lines, `"release":3`) {
 			t.Error(lines)
 		}
 	})

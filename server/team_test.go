@@ -50,7 +50,7 @@ func TestOnlyAPushEndsTheProtection(t *testing.T) {
 			t.Errorf("the backup has the draft: %v", err)
 		}
 
-		if p := d.owner.plan(); !p.Settings || !strings.Contains(fmt.Sprint(p.English), "! this ends the protection") {
+		if p := d.owner.plan(); !p.Settings || !strings.Contains(fmt.Sprint(p.English), "! this removes the protection") {
 			t.Errorf("the plan is %q", p.English)
 		}
 
@@ -127,7 +127,7 @@ func TestAStaleCloneIsWarned(t *testing.T) {
 				}
 
 				d.ok(withFiles("POST /v1/apply", one), a...)
-				const warning = "has sent release 2 from another folder"
+				const warning = "deployed release 2 from another folder"
 				if p := d.planOf(two, b...); !strings.Contains(p, warning) ||
 					!strings.Contains(p, "commands/two.commands changed; commands/one.commands removed") {
 					t.Errorf("the plan of the colleague is %s", p)

@@ -71,9 +71,9 @@ func (w *World) GrowthWords(from time.Duration) i18n.Text {
 	case g.peak < 2:
 		// A single addition is not growth.
 	case g.peakAction.rule != nil && slices.Contains(w.suspendedRules(), g.peakAction.name):
-		return i18n.Textf("%s has no limit: it added %d instances, and only an alarm stopped it", g.peakAction, g.peak)
+		return i18n.Textf("%s has no limit: it added %d instances, and only an alert stopped it", g.peakAction, g.peak)
 	case g.peakAt >= from || w.Runaway():
-		return i18n.Textf("%s has no limit: it added %d instances, and goes on", g.peakAction, g.peak)
+		return i18n.Textf("%s has no limit: it added %d instances, and keeps adding more", g.peakAction, g.peak)
 	}
 
 	return ""

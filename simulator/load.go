@@ -52,7 +52,7 @@ func (w *World) Load(s scenario.Load) error {
 		return w.unknownComponentError(s.Shared)
 	}
 	if s.Curable && strings.HasPrefix(s.Of, "@") {
-		return i18n.Errorf("a restart cures one instance: write its path")
+		return i18n.Errorf("a restart fixes one instance: write its path")
 	}
 
 	for _, load := range w.loads {

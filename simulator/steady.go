@@ -166,7 +166,7 @@ func (sr *scenarioRun) expectSteady(during time.Duration) i18n.Text {
 	sr.Run(sr.deadlineAfter(during))
 	switch u := sr.Unrest(from); {
 	case u.Braked:
-		return i18n.Textf("%d instances were added and %d removed, until an alarm stopped it", u.Added, u.Removed)
+		return i18n.Textf("%d instances were added and %d removed, until an alert stopped it", u.Added, u.Removed)
 	case u.Turns > 0:
 		return i18n.Textf("%d instances were added and %d removed", u.Added, u.Removed)
 	case u.Loops():

@@ -380,7 +380,7 @@ func TestNotesOfAnEnvironmentInFrench(t *testing.T) {
 				planline.Notef("this replaces rollout %d, which is %s", 1, manager.RolloutRunning.Label()),
 				planline.Refusalf("the published ports of %s cannot change while it is deployed; "+
 					"to replace the machine, with its disk and address, run this in the folder of the application, "+
-					"then push again: %s", "/front", undeploy),
+					"then deploy again: %s", "/front", undeploy),
 			}}}}, nil
 		},
 	}, &m)

@@ -33,7 +33,7 @@ func (p *driver) startsWhatIsMissing() {
 	p.choose("/app1/tomcat/guestbook")
 	p.Keys("w")
 	p.See("The smallest fix", "Start /back/mysql",
-		"because /back/mysql could give MySQL, but it is stopped", "it is started after")
+		"because /back/mysql could provide MySQL, but it is stopped", "it is started after")
 	p.frame("cure-1-" + p.String())
 	p.Keys("d")
 	p.WaitRest()
@@ -68,7 +68,7 @@ func (p *driver) addsWhatIsMissing() {
 	p.WaitRest()
 	p.choose("/app1/tomcat/guestbook")
 	p.Keys("w")
-	p.See("Add /front/mysql, of type MySQL, and start it", "because no instance can give MySQL")
+	p.See("Add /front/mysql, of type MySQL, and start it", "because no instance can provide MySQL")
 	p.frame("cure-2-" + p.String())
 	p.Keys("d")
 	p.WaitRest()

@@ -149,7 +149,7 @@ func TestUnavailableRolloutKeys(t *testing.T) {
 	p := sitWithService(t)
 	requests := len(p.lab.Done)
 	p.Keys("ctrl+k", "P")
-	p.See("no rollout is open")
+	p.See("no rollout is in progress")
 
 	p.lab.Alter = func(v *live.View) {
 		v.Rollout = manager.RolloutStatus{

@@ -21,7 +21,7 @@ func sitAtWeakShop(t *testing.T) *driver {
 func TestWeakPointIsFixedByOneKey(t *testing.T) {
 	p := sitAtWeakShop(t)
 	before := p.read("instances/main.instances")
-	p.See("Weak points 9", "F: run a second copy of web", "machine /web: down until you act -> unnoticed")
+	p.See("Weak points 9", "F: run a second replica of web", "machine /web: down until you act -> unnoticed")
 	p.Keys("F")
 	p.See("Weak points 7", "process web, 1 of 2")
 	p.Keys("ctrl+k", "u")

@@ -206,7 +206,7 @@ func (d *Draft) findMachine(at string) (string, *model.Instance, error) {
 
 	i := model.Find(d.Model().App.Instances, at)
 	if i.Count > 1 {
-		return "", nil, i18n.Errorf("%s is one of %d copies, which would all get it; choose another machine",
+		return "", nil, i18n.Errorf("%s is one of %d replicas, which would all get it; choose another machine",
 			at, i.Count)
 	}
 

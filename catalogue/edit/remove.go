@@ -191,7 +191,7 @@ func (d *Draft) removeInstances(components []string) error {
 			return nil
 		}
 
-		d.note("the next up or push removes %s; volumes stay until roboconf volume remove", found)
+		d.note("the next up or deploy removes %s; volumes stay until roboconf volume remove", found)
 
 		if err := d.apply(refactor.Delete(d.Model(), found)); err != nil {
 			return err

@@ -248,7 +248,7 @@ func (ed *serviceEditor) exposeWebServer(s *services.Service) {
 		return len(ed.publishedPorts(&o)) > 0
 	}):
 		ed.setPublishedPorts(s, ed.assignFreePorts(fmt.Sprint(UsualPort, ":", ed.portOf(s))))
-		ed.note("visitors reach it at the first free port from %d", UsualPort)
+		ed.note("users reach it at the first free port from %d", UsualPort)
 	}
 }
 

@@ -265,7 +265,7 @@ var importTag = regexp.MustCompile(`\{\{(\w+_0_(\w+))\}\}`)
 func (ed *serviceEditor) setVariable(s *services.Service, name, value string) string {
 	if spec := ed.Model().Images[s.Component]; spec != nil {
 		if before := spec.Values[image.KeyEnv+name]; before != "" && before != value {
-			ed.caution("%s gets another %s; data at the former address are not copied", s.Name, name)
+			ed.caution("%s gets another %s; data at the previous address is not copied", s.Name, name)
 		}
 		ed.setKey(spec.File, image.KeyEnv+name, value)
 		return name

@@ -118,7 +118,7 @@ func (ed *serviceEditor) returnBalancerPort(ports []string) {
 		ed.removeBackend(&s)
 
 		if len(ports) == 0 || len(s.Copies) > 1 || ed.portOf(&s) == 0 {
-			ed.caution("visitors no longer reach %s", s.Name)
+			ed.caution("users can no longer reach %s", s.Name)
 			continue
 		}
 

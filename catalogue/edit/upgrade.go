@@ -238,7 +238,7 @@ func (d *Draft) noteRestarts() {
 	}
 
 	if len(paths) > 0 {
-		d.note("the next up or push restarts or reloads %s, and what depends on that", strings.Join(paths, ", "))
+		d.note("the next up or deploy restarts or reloads %s, and what depends on that", strings.Join(paths, ", "))
 	}
 }
 

@@ -92,7 +92,7 @@ func (t transaction) close() error {
 	}
 
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return i18n.Errorf("undo an unfinished change; %s has the former files: %w", t.stagedPath(""), err)
+		return i18n.Errorf("undo an unfinished change; %s has the previous files: %w", t.stagedPath(""), err)
 	}
 
 	return os.RemoveAll(t.stagedPath(""))

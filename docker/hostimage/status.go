@@ -98,6 +98,6 @@ func (h *Host) CheckFullyInstalled(packages []string) error {
 		return nil
 	}
 
-	return i18n.Errorf("%w: %s; wait until apt has ended, or run dpkg --configure -a",
+	return i18n.Errorf("%w: %s; wait until apt has finished, or run dpkg --configure -a",
 		ErrUnfinished, strings.Join(list, ", "))
 }

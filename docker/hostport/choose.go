@@ -237,7 +237,8 @@ func (c Choice) Note() i18n.Text {
 	case c.Port == 0:
 		// Refusal explains this case.
 	case c.Busy != nil:
-		return i18n.Textf("%s gets port %d, because %d is in use by %s", c.Path, c.Port, c.Busy.Host, c.Busy.Name)
+		return i18n.Textf("%s is published on port %d, because port %d is in use by %s",
+			c.Path, c.Port, c.Busy.Host, c.Busy.Name)
 	case c.Port != c.Host:
 		return i18n.Textf("%s keeps port %d instead of %d", c.Path, c.Port, c.Host)
 	}

@@ -46,7 +46,7 @@ var cases = map[string]struct {
 	"usual": {requests: usual, reserved: ports{8000}, want: ports{8000}},
 	"busy": {
 		requests: usual, holder: "lab 8000:80", want: ports{8001},
-		says: "gets port 8001, because 8000 is in use by a lab",
+		says: "is published on port 8001, because port 8000 is in use by a lab",
 	},
 	"stopped":         {requests: usual, holder: "stopped 8000:80", want: ports{8001}},
 	"all addresses":   {requests: usual, holder: "lab 0.0.0.0:8000:80", want: ports{8001}},

@@ -172,7 +172,7 @@ func TestCommandsInACloud(t *testing.T) {
 	a.finds(t, "ami-0000000000000dead", "doctor", "--at", "cloud", a.dir)
 	a.target(t, "ami-00000000000000001", "t3.small")
 	if said := a.roboconf(t, "everything answers", "doctor", "--at", "cloud",
-		a.dir); !strings.Contains(said, "virtual processors: 0 of ") {
+		a.dir); !strings.Contains(said, "vCPUs: 0 of ") {
 		t.Errorf("it does not show the quota:\n%s", said)
 	}
 

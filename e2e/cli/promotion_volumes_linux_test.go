@@ -61,7 +61,7 @@ func TestPromotionWithAVolume(t *testing.T) {
 	l.roboconf(t, "/db keeps the packages and volumes", "plan", "--to", "staging", l.dir)
 	clitest.Write(t, model, vm+description)
 	l.killManagerOf(t, on)
-	l.roboconf(t, "is kept for the next push", "destroy", on)
+	l.roboconf(t, "is kept for the next deployment", "destroy", on)
 	push("row\tstop\trow")
 
 	l.killManagerOf(t, on) // the laptop is off at the end, and its user wants more time
@@ -71,7 +71,7 @@ func TestPromotionWithAVolume(t *testing.T) {
 	push("row\tstop\trow\trow")
 
 	l.roboconf(t, "are removed", "destroy", on)
-	l.roboconf(t, "is kept for the next push", "destroy", on)
+	l.roboconf(t, "is kept for the next deployment", "destroy", on)
 	if said, _ := l.try(t, "status", on); !strings.Contains(said, "ends by itself after 2d") {
 		t.Errorf("the status is %s", said)
 	}

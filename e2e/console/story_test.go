@@ -238,7 +238,7 @@ func (s story) returnAsAReader() {
 	s.see("aside", "this needs the role operator, and yours is reader")
 	s.until("!audit.control('Stop')")
 	s.press("Rollout", "Changes from release 1 to release 2")
-	s.see(".diff", "lines need the role author")
+	s.see(".diff", "reading the content requires the author role")
 	s.press("Instances", "/back/mysql")
 	s.enter("Language", kb.ArrowDown)
 	s.see("aside", "il faut le rôle operator")

@@ -26,7 +26,7 @@ func TestFailures(t *testing.T) {
 		{
 			set{"Denied": []string{"RunInstances"}},
 			target.Credentials,
-			"not authorized to perform this operation. (UnauthorizedOperation); the account needs more rights",
+			"not authorized to perform this operation. (UnauthorizedOperation); the account needs more permissions",
 		},
 		{set{"VCPUs": 1}, target.Quota, "your current vCPU limit of 1"},
 		{set{"Throttled": 1}, target.Throttled, "Request limit exceeded"},
@@ -60,7 +60,7 @@ func TestHalfOfTheQuota(t *testing.T) {
 	want := []target.Usage{
 		{
 			Account: "arn:aws:servicequotas:eu-west-1:000000000001:ec2/L-1216C47A",
-			Name:    "virtual processors",
+			Name:    "vCPUs",
 			Limit:   4,
 			Used:    4,
 			Each:    2,

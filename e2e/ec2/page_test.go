@@ -161,5 +161,5 @@ func TestRightsOfJoiningMachines(t *testing.T) {
 		t.Errorf("%+v, %v", r, err)
 	}
 
-	wants(t, newHandler(t).Probe(t.Context(), a.with("connect", "ssh")), target.Credentials, "needs more rights")
+	wants(t, newHandler(t).Probe(t.Context(), a.with("connect", "ssh")), target.Credentials, "needs more permissions")
 }

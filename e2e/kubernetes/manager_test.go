@@ -146,7 +146,7 @@ func (s site) upgrade(t *testing.T) {
 
 	const wrong = "engine.image = " + clustertest.Registry + "/none:1\n"
 	u.Edit(t, story.TargetFile, "", wrong)
-	u.Fails(t, "restoring the former pod", "push", "--yes")
+	u.Fails(t, "restoring the previous pod", "push", "--yes")
 	u.Await(t, "the former manager", story.Started)
 
 	manager := s.pods(t, "manager")

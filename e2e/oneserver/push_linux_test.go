@@ -152,7 +152,7 @@ func TestPushToEC2ByKeys(t *testing.T) {
 	p.run("removed", "down")
 
 	halt(t, account, "stopped") // it gets another address
-	p.run("follows when the server runs", "push", staging, "--plan")
+	p.run("follows once the server is running", "push", staging, "--plan")
 	p.push("three")
 	halt(t, account, "terminated") // as at its end; the volume keeps the deployment
 	wait.True(t, "the end of the server", func() bool { return len(account.View(t).Instances) == 0 })
@@ -161,7 +161,7 @@ func TestPushToEC2ByKeys(t *testing.T) {
 	p.write(file, "target = staging\none-server = true\nexpires = 2d\nexpired = remove\n")
 	p.push("four")
 
-	p.run("is kept for the next push", "destroy", staging)
+	p.run("is kept for the next deployment", "destroy", staging)
 	p.run("removing the volume", "destroy", staging, "--volumes")
 	if left := account.Left(t); left != nil {
 		t.Errorf("left in the cloud: %q", left)

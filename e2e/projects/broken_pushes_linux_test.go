@@ -54,7 +54,7 @@ var (
 	exitsAtStart = breakage{
 		name: "it exits at its start",
 		old:  `UPLOADS = `, new: "if __name__ != '__main__':\n    import nosuchmodule\nUPLOADS = ",
-		output: []string{"No module named 'nosuchmodule'", `the job \S+ of release \d+ has already run`},
+		output: []string{"No module named 'nosuchmodule'", `the job \S+ has already applied in v\d+`},
 	}
 	neverGetsReady = breakage{
 		name: "it never gets ready",
@@ -68,7 +68,7 @@ var (
 	migrationFails = breakage{
 		name: "its migration fails",
 		old:  `CREATE TABLE IF NOT EXISTS notes \(text text\)`, new: "ALTER TABLE missing ADD price int",
-		output: []string{`relation "missing" does not exist`, `the job \S+ of release \d+ did not finish`},
+		output: []string{`relation "missing" does not exist`, `the job \S+ did not finish in v\d+`},
 	}
 )
 

@@ -54,11 +54,11 @@ func TestUpSaysWhatProgramsDo(t *testing.T) {
 	programs := map[string]struct{ line, keys, want string }{
 		"script": {
 			line: "echo done", keys: "restart = always",
-			want: "ended with exit code 0 and never listened on a port; .*worker:",
+			want: "exited with code 0 and never listened on a port; .*worker:",
 		},
 		"broken": {
 			line: `echo "KeyError: 'SECRET_KEY'"; echo bye; exit 3`, keys: "restart = no",
-			want: `ended with KeyError: 'SECRET_KEY' \(exit 3\); set SECRET_KEY with roboconf config set --component Broken`,
+			want: `exited with KeyError: 'SECRET_KEY' \(code 3\); set SECRET_KEY with roboconf config set --component Broken`,
 		},
 		"worker": {
 			line: "sleep 600",

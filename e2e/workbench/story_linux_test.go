@@ -50,7 +50,7 @@ func TestFromNothingToARollbackByKeys(t *testing.T) {
 		u.fill(name, "runs at /"+name)
 		u.press("Enter", "added "+name)
 	}
-	u.press("Down", "web !", "F: run a second copy of web")
+	u.press("Down", "web !", "F: run a second replica of web")
 	u.press("F", "┃ web ×2 ┃", "haproxy !", "worker !", "postgresql !", "rabbitmq !")
 
 	u.press("^O", "Search or run")
@@ -72,7 +72,7 @@ func TestFromNothingToARollbackByKeys(t *testing.T) {
 
 	u.press("^K 3", "+ Add a destination")
 	u.press("a", "a container engine")
-	u.press("Enter", "It has no end")
+	u.press("Enter", "It never expires")
 	u.press("Enter", "create machine /haproxy", "Enter: deploy")
 	u.press("Enter", "STAGING", "Done: everything is started", "Address:")
 	u.visit("42")

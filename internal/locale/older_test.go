@@ -43,6 +43,13 @@ func TestTextsFromElsewhereKeepTheirEnglish(t *testing.T) {
 	}
 }
 
+func TestStoredTextKeepsItsFrenchAfterItIsReworded(t *testing.T) {
+	stored := i18n.Unpack(i18n.Textf("ended with exit %d after printing: %s", 1, "boom").Pack())
+	if got := In(diag.French, stored); strings.Contains(got, "printing") || !strings.HasSuffix(got, "boom") {
+		t.Error(got)
+	}
+}
+
 func TestFindingHasNoEnglishLevelOrReason(t *testing.T) {
 	reason := diag.Detail{Kind: diag.KindException, Text: "open a b: permission denied"}
 	p := diag.Problem{Code: diag.PIOError, Details: []diag.Detail{reason}}

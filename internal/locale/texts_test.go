@@ -54,6 +54,13 @@ func TestEveryTextHasItsFrench(t *testing.T) {
 		t.Errorf("write the French of these texts into a file of internal/locale/french, after the tab:\n%s", &missing)
 	}
 
+	for text := range readCatalogue("french/older.txt") {
+		if place := used[text]; place != "" {
+			t.Errorf("%s has the text %q again: move its French out of french/older.txt", place, text)
+		}
+		used[text] = "an earlier release"
+	}
+
 	for text := range frenchTexts() {
 		if used[text] == "" && runtime.GOOS == "linux" { // some texts are only in the program for Linux
 			t.Errorf("no program has the text %q: remove its French, or move it to french/help if it is help", text)

@@ -72,10 +72,10 @@ var (
 
 	ErrNeedsHost = defineError("needs_host", http.StatusNotImplemented,
 		"a token cannot do this; an administrator can, over SSH or on the host of the manager")
-	ErrOldManager   = defineError("old_manager", http.StatusNotImplemented, "end it, then run roboconf up again")
+	ErrOldManager   = defineError("old_manager", http.StatusNotImplemented, "stop it, then run roboconf up again")
 	ErrEnded        = defineError("ended", http.StatusBadGateway, "the program ended")
 	ErrManagerEnded = defineError("manager_ended", http.StatusBadGateway,
-		"the manager of the deployment ended unexpectedly; its log is manager.log in the folder of the deployment")
+		"the manager of the deployment exited unexpectedly; its log is manager.log in the folder of the deployment")
 	ErrIncomplete = defineError("incomplete", http.StatusBadGateway, "the list may be incomplete")
 	ErrNoManager  = defineError("no_manager", http.StatusServiceUnavailable, "no manager listens")
 	ErrUnhealthy  = defineError("unhealthy", http.StatusServiceUnavailable,

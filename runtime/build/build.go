@@ -268,9 +268,9 @@ func (p *project) addComponent(name string, dependents []string) *component {
 	for _, n := range c.readImage() {
 		switch {
 		case p.Template.Images[n.component] == nil:
-			c.addProblem(n.key, "%s is no component with an image", n.component)
+			c.addProblem(n.key, "%s is not a component with an image", n.component)
 		case slices.Contains(dependents, n.component):
-			c.addProblem(n.key, "the builds of %s and %s need each other", name, n.component)
+			c.addProblem(n.key, "the builds of %s and %s depend on each other", name, n.component)
 		default:
 			other := p.addComponent(n.component, dependents)
 			c.dependencies = append(c.dependencies, other)

@@ -192,7 +192,7 @@ func TestAMistakeHasItsLine(t *testing.T) {
 		"env.A = ${A:?ask Ann}":    "ask Ann",
 		"ports = ${P:-x}:80":       `"x:80" is not`,
 		"web = ${P:-x}":            `"x" is not PORT`,
-		"web.host = a/b\nweb = 80": "no host name",
+		"web.host = a/b\nweb = 80": "not a valid host name",
 		"env-files = .env":         "cp .env.example .env",
 		"build.dockerfile = other": "other does not exist",
 		"health.retries = ${N:-x}": "invalid syntax",

@@ -27,12 +27,12 @@ func (c *component) readContainer() {
 	hostname := c.value(image.KeyHostname)
 	aliases := c.listValue(image.KeyAliases)
 	if hostname != "" && !hostNamePattern.MatchString(hostname) {
-		c.addProblem(image.KeyHostname, "%q is no host name", hostname)
+		c.addProblem(image.KeyHostname, "%q is not a valid host name", hostname)
 	}
 
 	for _, alias := range aliases {
 		if !hostNamePattern.MatchString(alias) {
-			c.addProblem(image.KeyAliases, "%q is no host name", alias)
+			c.addProblem(image.KeyAliases, "%q is not a valid host name", alias)
 		}
 	}
 

@@ -29,7 +29,7 @@ func ParseDotenv(text string, lookup func(string) (string, bool)) (map[string]st
 	case m == nil:
 		return nil, i18n.Errorf("a line is incomplete; write NAME=VALUE, with single quotes around a value that has a $")
 	case m[2] != "":
-		return nil, i18n.Errorf("the quote of a value is never closed")
+		return nil, i18n.Errorf("a value has no closing quote")
 	default:
 		return nil, i18n.Errorf("line %s is not NAME=VALUE; put quotes around a value of several lines", m[1])
 	}

@@ -98,7 +98,7 @@ func readFile(name string) ([]byte, error) {
 
 	text, err := io.ReadAll(io.LimitReader(f, maxFileSize+1))
 	if len(text) > maxFileSize {
-		return nil, i18n.Errorf("%s has more than %d KiB", name, maxFileSize>>10)
+		return nil, i18n.Errorf("%s is larger than %d KiB", name, maxFileSize>>10)
 	}
 
 	return text, err
@@ -123,7 +123,7 @@ func (p *project) missingFileMessage(file string) i18n.Text {
 			strings.TrimPrefix(name, ".") + "." + word, strings.TrimSuffix(name, extension) + "." + word + extension,
 		} {
 			if info, err := os.Stat(dir + sample); err == nil && !info.IsDir() {
-				return i18n.Textf("%s does not exist; begin with the sample of the project: %s", p.displayPath(file),
+				return i18n.Textf("%s does not exist; create it from the project's example: %s", p.displayPath(file),
 					shellword.Join("cp", p.displayPath(dir+sample), p.displayPath(file)))
 			}
 		}

@@ -155,7 +155,7 @@ func (c *component) readDockerfile() {
 
 	b.Context = realPath(c.resolveReadPath(b.Context, &c.externalBuildReads))
 	if info, err := os.Stat(b.Context); err != nil || !info.IsDir() {
-		c.addProblem(image.KeyBuild, "%s is no folder", c.displayPath(b.Context))
+		c.addProblem(image.KeyBuild, "%s is not a folder", c.displayPath(b.Context))
 		return
 	}
 
@@ -334,8 +334,8 @@ func (p *project) getImage(ctx context.Context, e Engine, group []*component) (e
 	}
 
 	if err := e.Pull(ctx, c.image, c.platform, p.output); err != nil {
-		return i18n.Errorf("%s: the image %s is not on the engine, and could not be pulled; "+
-			"check its name, the network and docker login\n  | %w", c.keyPosition(image.KeyImage), c.image, err)
+		return i18n.Errorf("%s: the image %s was not found locally, and could not be pulled; check its name, the "+
+			"network and docker login\n  | %w", c.keyPosition(image.KeyImage), c.image, err)
 	}
 
 	c.tag = c.image

@@ -49,7 +49,7 @@ func (c *component) readProgram() {
 		c.addProblem(image.KeyWorkdir, "%q does not begin with /", p.Dir)
 	}
 	if !signalNamePattern.MatchString(p.StopSignal) {
-		c.addProblem(image.KeyStopSignal, "%q is no signal, such as SIGINT", p.StopSignal)
+		c.addProblem(image.KeyStopSignal, "%q is not a signal name, such as SIGINT", p.StopSignal)
 	}
 
 	p.TTY, p.Stdin = parseValue(c, image.KeyTTY, scalar.Bool), parseValue(c, image.KeyStdin, scalar.Bool)
@@ -157,7 +157,7 @@ func (c *component) readWeb() {
 	// The default is the host in the address that a lab prints.
 	host := cmp.Or(c.value(image.KeyWebHost), fmt.Sprint("127.0.0.1:", port))
 	if !webHostPattern.MatchString(host) {
-		c.addProblem(image.KeyWebHost, "%q is no host name, such as shop.example.com", host)
+		c.addProblem(image.KeyWebHost, "%q is not a valid host name, such as shop.example.com", host)
 	}
 
 	c.program.Web = &program.Web{Port: port, Path: page, Host: host}
@@ -171,7 +171,7 @@ func (c *component) readLocalhost() {
 		if err != nil {
 			c.addProblem(image.KeyLocalhost, "%q %w", item, err)
 		} else if c.program.Localhost[port] != "" || slices.Contains(c.program.Ports, port) {
-			c.addProblem(image.KeyLocalhost, "the port %d has another use in this container", port)
+			c.addProblem(image.KeyLocalhost, "port %d is already used for something else in this container", port)
 		}
 
 		if c.program.Localhost == nil {

@@ -367,7 +367,7 @@ func BuildStage(ctx context.Context, e Engine, q Request, component, stage strin
 	c := p.components[component]
 	if c == nil || c.build == nil || len(c.externalBuildReads) > 0 ||
 		slices.ContainsFunc(c.dependencies, c.mayBuildOn) {
-		return "", i18n.Errorf("%s cannot be built by itself", component)
+		return "", i18n.Errorf("%s cannot be built on its own", component)
 	}
 
 	p.Environment = labCompilerEnvironment

@@ -87,7 +87,7 @@ func (s *Running) applyAddress(
 	}
 
 	if err != nil {
-		return i18n.Errorf("%s may still have its former address; push again: %w", st.Path, err)
+		return i18n.Errorf("%s may still have its previous address; deploy again: %w", st.Path, err)
 	}
 
 	return nil

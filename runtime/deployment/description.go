@@ -39,9 +39,9 @@ func (p *planner) portBlockers(diff plan.Plan, t *template.Template, app manager
 	}
 
 	for _, path := range paths {
-		blockers = append(blockers, i18n.Textf("the published ports of %s cannot change while it is deployed; "+
-			"to replace the machine, with its disk and address, run this in the folder of the application, "+
-			"then push again: %s", path, p.undeployCommand(path)))
+		blockers = append(blockers, i18n.Textf("the published ports of %s cannot change while it is deployed; to "+
+			"replace the machine, with its disk and address, run this in the folder of the application, then "+
+			"deploy again: %s", path, p.undeployCommand(path)))
 	}
 
 	return blockers
@@ -63,7 +63,7 @@ func (p *planner) unchangedMachineNotes(t *template.Template, app managerd.App) 
 		same := was[target.PackagesKey] == is[target.PackagesKey] && was[target.VolumesKey] == is[target.VolumesKey]
 		if known && st.MachineID != "" && st.Component == m.Component && !same {
 			notes = append(notes, planline.Warningf("%s keeps the packages and volumes that it was created with; "+
-				"to replace the machine, run %s, then push again",
+				"to replace the machine, run %s, then deploy again",
 				m.Path, p.undeployCommand(m.Path)).About(planline.MachineDiffers))
 		}
 	}

@@ -37,7 +37,7 @@ func (s *Running) Down(ctx context.Context, timeout time.Duration, progress remo
 	}
 
 	if err := s.faults.EndAll(ctx); err != nil {
-		progress.Report(i18n.Textf("not every fault could be ended: %s", err))
+		progress.Report(i18n.Textf("some faults could not be cleared: %s", err))
 	}
 
 	within, cancel := context.WithTimeout(ctx, timeout)
@@ -144,7 +144,8 @@ func (h Host) Down(
 	}
 
 	if (died || errors.Is(requestErr, api.ErrNoManager)) && f.Recipes == Run {
-		progress.Report("no manager runs, so the machines are ended without their stop and undeploy recipes")
+		progress.Report("the manager is not running, so machines are removed without running their stop and " +
+			"undeploy recipes")
 	}
 
 	if timeout := f.Platform().PendingTimeout; timeout != 0 {

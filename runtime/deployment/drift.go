@@ -219,7 +219,7 @@ func (s *Running) replaceMachine(ctx context.Context, path string) error {
 		st, exists := a.Status(path)
 		return !exists || st.State == lifecycle.NotDeployed
 	}); err != nil {
-		return i18n.Errorf("wait for the end of the machine %s: %w", path, err)
+		return i18n.Errorf("wait for the machine %s to stop: %w", path, err)
 	}
 
 	_, err := s.manager.Do(ctx, s.Name, manager.DeployAndStart{Path: path})

@@ -108,7 +108,7 @@ func (p *planner) earlyRemovalBlocker(previous Record, app managerd.App, now tim
 	}
 
 	return i18n.Textf("expired = remove would remove %s now or within ten minutes, because expires counts from the "+
-		"first push, at %s: write a longer time, or use roboconf destroy",
+		"first deployment, at %s: write a longer time, or use roboconf destroy",
 		strings.Join(paths, ", "), previous.Created.Local().Format("2006-01-02 15:04"))
 }
 
@@ -158,8 +158,8 @@ func (f Record) previewExpiry(now time.Time, isProtected bool) (notes []planline
 		text := at.Local().Format("2006-01-02 15:04")
 
 		if !now.Before(at) {
-			blockers = append(blockers, i18n.Textf("the time of this environment ended at %s: "+
-				"use roboconf destroy first, or change expires in the environment", text))
+			blockers = append(blockers, i18n.Textf("this environment expired at %s: use roboconf destroy first, or "+
+				"change expires in the environment", text))
 			continue
 		}
 

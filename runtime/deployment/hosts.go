@@ -32,7 +32,8 @@ func (p *planner) checkMoves(c *Plan, files release.Choice) {
 		switch app := c.deployedFiles.App; {
 		case files.Resumes:
 			c.Blockers = append(c.Blockers, i18n.Textf(
-				"the open rollout cannot move %s; end it with roboconf do abort rollout, then push again", m.Path))
+				"the rollout in progress cannot move %s; abort it with roboconf do abort rollout, then deploy again",
+				m.Path))
 		case !m.Foreign &&
 			isDisposable(app.Graph, model.Find(app.Instances, m.Path), p.environmentChanges(files).Disposable):
 			c.moves[k].Loss = ""

@@ -109,8 +109,9 @@ func (h Handle) withImages(t *template.Template, dir string) (*template.Template
 	}
 
 	if unbuilt := t.Unbuilt(l); len(unbuilt) > 0 && h.runsImages() {
-		return nil, api.ErrRefused.Errorf("the image of %s is not built from these files; roboconf up, roboconf push and "+
-			"the workbench build it before they make a plan", api.Few(unbuilt)).With(api.ArgUnbuilt, api.Few(unbuilt))
+		return nil, api.ErrRefused.Errorf("the image of %s is not built from these files; roboconf up, roboconf "+
+			"deploy and the workbench build it before they make a plan",
+			api.Few(unbuilt)).With(api.ArgUnbuilt, api.Few(unbuilt))
 	}
 
 	return t.WithImages(l), nil
@@ -168,13 +169,14 @@ func (p *planner) reviewImages(c *Plan) {
 	}
 
 	if len(live) > 0 && len(t.Images) > 0 {
-		c.Notes = append(c.Notes, planline.Warningf("%s mounts %s live: a save changes it without a push, back does "+
-			"not restore it, and the lab shares it; for a copy in each release, write mounts = copy in %s",
+		c.Notes = append(c.Notes, planline.Warningf("%s mounts %s live: saving a file changes it without a "+
+			"deployment, a rollback does not restore it, and the lab shares it; for a copy in each release, write "+
+			"mounts = copy in %s",
 			p.Environment, api.Few(slices.Sorted(maps.Keys(live))), config.Path(config.Environments, p.Environment)))
 	}
 
 	if len(ignored) > 0 {
-		c.Notes = append(c.Notes, planline.Notef("warning: these machines are no containers, and ignore %s",
+		c.Notes = append(c.Notes, planline.Notef("warning: these machines are not containers, and ignore %s",
 			strings.Join(slices.Sorted(maps.Keys(ignored)), ", ")))
 	}
 

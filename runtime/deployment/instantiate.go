@@ -39,8 +39,8 @@ func (s *Running) Instantiate(
 ) (*Running, error) {
 	name := strings.TrimSpace(load.PlainName(displayName))
 	if !model.IsAppName(name) || len(displayName) > maxAppNameBytes {
-		return nil, i18n.Errorf("create %q: a name begins with a letter or _, followed by letters, digits, "+
-			"_ - . ( ) or blanks, and has at most %d bytes", displayName, maxAppNameBytes)
+		return nil, i18n.Errorf("create %q: a name begins with a letter or _, followed by letters, digits, _ - . ( "+
+			") or spaces, and has at most %d bytes", displayName, maxAppNameBytes)
 	}
 
 	ctx = context.WithoutCancel(ctx)
@@ -174,7 +174,7 @@ func (s *Running) Delete(ctx context.Context) error {
 	if f := s.Current(); !slices.Contains(f.Applications(), s.Application) {
 		return api.ErrNoApplication.With("name", s.Name)
 	} else if len(f.More) == 0 {
-		return i18n.Errorf("delete %s: the manager ends with its last application; roboconf down does that", s.Name)
+		return i18n.Errorf("delete %s: it is the manager's last application; use roboconf down to remove both", s.Name)
 	}
 
 	app, _ := s.manager.App(s.Name)

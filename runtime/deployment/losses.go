@@ -57,12 +57,12 @@ func (p *planner) findLosses(
 		case len(left) > 0:
 			c.losses[step.Number] = i18n.Textf("it no longer mounts %s", api.Few(left))
 			notes = append(notes, planline.Warningf(
-				"%s no longer mounts %s; the data there stay on this host, and are not moved",
+				"%s no longer mounts %s; the data stays on this host, and is not moved",
 				step.Path, api.Few(left)))
 		case isImage && i != nil && len(i.Children) == 1 && len(i.Children[0].Children) == 0:
 			c.losses[step.Number] = c.imageLoss(step.Path, w)
 		case st.Machine:
-			c.losses[step.Number] = "the machine ends with its disk"
+			c.losses[step.Number] = "the machine is deleted with its disk"
 		default:
 			c.losses[step.Number] = "undeploying it may delete its data"
 		}
@@ -95,9 +95,9 @@ func (c *Plan) findDataMoves(disposable []string) (notes []planline.Line) {
 			before := model.EffectiveExports(c.Before.Graph, path, was, "")
 			name := changedDataVariable(before, model.EffectiveExports(c.deployedFiles.App.Graph, path, is, ""))
 			if name != "" {
-				c.losses[step.Number] = i18n.Textf("with another %s it does not have its present data", name)
+				c.losses[step.Number] = i18n.Textf("with another %s it cannot see its current data", name)
 				notes = append(notes,
-					planline.Warningf("%s gets another %s; its present data are not moved there", path, name))
+					planline.Warningf("%s gets another %s; its current data is not moved there", path, name))
 			}
 		}
 	}
@@ -217,9 +217,10 @@ func (c Plan) writtenFileNotes(images map[string]writtenFileSet) (notes []planli
 				planline.Notef("what the program of %s wrote moves into a volume, and stays there: %s",
 					path, api.Few(w.files)))
 		case len(w.files) > 0 && w.moved:
-			notes = append(notes, planline.Notef("the next %s gets what its program wrote: %s "+
-				"(as *.old where the image has a newer file), and no copy can serve meanwhile; to share such files with other processes, "+
-				"or to keep them in a cluster, use a volume in the Compose file, or roboconf init --keep PATH",
+			notes = append(notes, planline.Notef("the next %s gets what its program wrote: %s (as *.old where the "+
+				"image has a newer file), and no replica can serve meanwhile; to share such files with other "+
+				"processes, or to keep them in a cluster, use a volume in the Compose file, or roboconf "+
+				"init --keep PATH",
 				path, api.Few(w.files)))
 		case len(w.files) > 0:
 			notes = append(notes,

@@ -67,19 +67,20 @@ func (c Plan) OtherPush() i18n.Text {
 		return i18n.Textf("release %d of %s", current.Number, at)
 	}
 
-	return i18n.Textf("release %d, which %s pushed at %s", current.Number, current.By, at)
+	return i18n.Textf("release %d, which %s deployed at %s", current.Number, current.By, at)
 }
 
 // rolloutNotes returns the plan lines that say what happens to an open rollout.
 func (c Plan) rolloutNotes() (notes []planline.Line) {
 	if c.WaitsForOtherPush() {
 		return []planline.Line{
-			planline.Warningf("another push is in progress, and this one waits for it: %s", c.OtherPush()),
+			planline.Warningf("waiting for another deployment to finish: %s", c.OtherPush()),
 		}
 	}
 
 	if c.conflictsWithOtherPush() {
-		notes = append(notes, planline.Warningf("another push has made no progress for a minute: %s", c.OtherPush()))
+		notes = append(notes, planline.Warningf("another deployment has made no progress for a minute: %s",
+			c.OtherPush()))
 	}
 	if note := c.release.RolloutNote(c.Before.Rollout, c.Empty()); note.Text != "" {
 		notes = append(notes, note)

@@ -168,14 +168,16 @@ func (s serviceFacts) snapshotFolders() []string {
 func (s serviceFacts) stopWarning() planline.Line {
 	switch {
 	case s.storage.database != "":
-		return planline.Warningf("%s stops before its successor starts, because the database %s must not have two writers",
+		return planline.Warningf("%s stops before its replacement starts, because the database %s must not "+
+			"have two writers",
 			s.machine, s.storage.database)
 	case s.storage.unsearchedFolder != "":
-		return planline.Warningf("%s stops before its successor starts, because %s could not be searched for a database",
+		return planline.Warningf("%s stops before its replacement starts, because %s could not be searched "+
+			"for a database",
 			s.machine, s.storage.unsearchedFolder)
 	case s.storage.ambiguousFolder != "":
-		return planline.Warningf("%s stops before its successor starts, because %s may hold a database; "+
-			"if it only has plain files such as uploads, write \"surge %s by 1\" into %s",
+		return planline.Warningf("%s stops before its replacement starts, because %s may hold a database; if it "+
+			"only has plain files such as uploads, write \"surge %s by 1\" into %s",
 			s.machine, s.storage.ambiguousFolder, s.component, model.RolloutFile)
 	}
 
@@ -332,7 +334,7 @@ func (o overlapDecisions) notesFor(c Plan) []planline.Line {
 	for _, path := range c.Diff.Machines {
 		if o.kinds[path] == plan.OverlapTrial && slices.Contains(copied, path) {
 			notes = append(notes, planline.Notef(
-				"%s keeps running until a temporary copy of the new version is ready; that copy gets no requests",
+				"%s keeps running until a temporary replica of the new version is ready; that replica gets no requests",
 				path))
 		}
 		if warning := o.warnings[path]; warning.Text != "" && c.hasSoleReplica(path) {

@@ -91,7 +91,7 @@ func (s *Running) chooseEngine(ctx context.Context) error {
 
 	address, err := find(ctx, s.ForPlatform())
 	if err != nil {
-		return i18n.Errorf("run machines as containers: %w; --machines processes does without", err)
+		return i18n.Errorf("run machines as containers: %w; to run without containers, use --machines processes", err)
 	}
 
 	s.Engine = address

@@ -164,7 +164,7 @@ func TestFirstPlanInACloud(t *testing.T) {
 	}
 
 	want = []string{
-		"costs 0.50 EUR an hour, 365.00 a month, 4.00 until its end",
+		"costs 0.50 EUR an hour, 365.00 a month, 4.00 until it expires",
 		"+ create machine /vm (VM)  with server  365.00 EUR a month", "prices of 2026-12-01: 1 × machine t3.large",
 	}
 

@@ -121,7 +121,7 @@ func (p *planner) pushNotes(ctx context.Context, c Plan) (notes []planline.Line)
 
 	bringsProtection := c.release.BringsSettings() && !p.Uploaded()
 	if bringsProtection && p.plannedRecord().wasProtected() && !p.plansProtection() {
-		notes = append(notes, planline.Warningf("this ends the protection of %s", p.Environment))
+		notes = append(notes, planline.Warningf("this removes the protection of %s", p.Environment))
 	}
 
 	return notes

@@ -519,7 +519,8 @@ func acquireLock(file string) (unlock func(), err error) {
 		return nil, i18n.Errorf("process %s has it and %w, because it is suspended; continue it with kill -CONT %[1]s",
 			filelock.Holder(file), api.ErrUnresponsive)
 	case errors.Is(err, filelock.ErrLocked):
-		return nil, i18n.Errorf("%w (process %s); wait until it is done, or end it", api.ErrHeld, filelock.Holder(file))
+		return nil, i18n.Errorf("%w (process %s); wait until it is done, or stop it",
+			api.ErrHeld, filelock.Holder(file))
 	case errors.Is(err, filelock.ErrRemoved):
 		return nil, i18n.Errorf("%w: %w", api.ErrHeld, err)
 	case err != nil:

@@ -122,7 +122,7 @@ func abandonedVolumeNotes(c Plan) (notes []planline.Line) {
 	for _, path := range c.Diff.Machines {
 		for _, volume := range c.abandonedVolumes(path) {
 			notes = append(notes, planline.Warningf(
-				"%s no longer mounts the volume %s; it is kept, and its data are not copied", path, volume))
+				"%s no longer mounts the volume %s; it is kept, and its data is not copied", path, volume))
 		}
 	}
 	return notes

@@ -100,7 +100,7 @@ func (s *Running) relabelMachines(ctx context.Context, relabeler target.Relabele
 			}
 
 			if err != nil && failed == nil && target.ClassOf(err) != target.NotFound {
-				failed = i18n.Errorf("%s may still have its former end and firewall: %w", st.Path, err)
+				failed = i18n.Errorf("%s may still have its previous expiry time and firewall: %w", st.Path, err)
 			}
 		}
 	}

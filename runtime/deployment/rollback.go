@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"path"
 	"slices"
 	"strings"
 
@@ -125,12 +126,12 @@ func jobWarnings(c Plan, abandoned release.Release) []i18n.Text {
 		switch {
 		case st.State == lifecycle.DeployedStarted:
 			warnings = append(warnings, i18n.Textf(
-				"the job %s of release %d has already run; a rollback does not undo its migrations",
-				st.Path, abandoned.Number))
+				"migrations that the job %s has already applied in v%d are not rolled back",
+				path.Base(st.Path), abandoned.Number))
 		case st.State == lifecycle.Starting, st.Failure != nil:
 			warnings = append(warnings, i18n.Textf(
-				"the job %s of release %d did not finish, so some of its migrations may be applied; a rollback does not undo them",
-				st.Path, abandoned.Number))
+				"the job %s did not finish in v%d; any migrations that it applied are not rolled back",
+				path.Base(st.Path), abandoned.Number))
 		}
 	}
 

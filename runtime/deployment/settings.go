@@ -52,7 +52,7 @@ type settingsPlan struct {
 
 // The formats of the plan lines for the changed keys of a file.
 const (
-	appliesNow        i18n.Text = "%s: %s changed; this applies at once"
+	appliesNow        i18n.Text = "%s: %s changed; this applies immediately"
 	appliesToMessages i18n.Text = "%s: %s changed; this applies from the next message on"
 	appliesToRules    i18n.Text = "%s: %s changed; this applies when a rule adds a machine"
 	appliesToManager  i18n.Text = "%s: %s changed; this applies when a push starts or reaches the manager"

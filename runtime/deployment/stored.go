@@ -55,8 +55,8 @@ func (f Record) withRecoveryAdvice(err error) error {
 	if !errors.Is(err, store.ErrDamaged) {
 		return err
 	}
-	return i18n.Errorf("%w; the machines go on, but what was known of them is lost: put a whole copy of that file back, "+
-		"or end them with all that they hold by roboconf down %s, then roboconf up makes everything anew",
+	return i18n.Errorf("%w; the machines keep running, but their state is lost: restore an intact copy of that "+
+		"file, or remove them with all their data by running roboconf down %s, then recreate them with roboconf up",
 		err, shellword.File(f.Reference()))
 }
 

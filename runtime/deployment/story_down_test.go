@@ -61,8 +61,8 @@ func TestDownKillsAHangingStop(t *testing.T) {
 				began := time.Now()
 
 				wantedState(t, strings.Join(s.Remove(), "\n"),
-					`^waiting for /vm/server \(stopping\); without progress for `+
-						grace.String()+` it is ended by force$`,
+					`^waiting for /vm/server \(stopping\); it will be killed after `+
+						grace.String()+` without progress$`,
 					`^not undeployed cleanly: /vm/server: its recipe took too long$`)
 
 				if took := time.Since(began); took < grace || took > grace+5*time.Second {
@@ -82,7 +82,7 @@ func TestDownWithASilentAgent(t *testing.T) {
 		s.Expect("/vm2")
 		s.Infra.Unplug("/vm2")
 		s.Reach(lifecycle.Problem, "/vm2")
-		wantedState(t, strings.Join(s.Remove(), "\n"), `agents are silent: /vm2$`, `^undeploying 1 instance$`)
+		wantedState(t, strings.Join(s.Remove(), "\n"), `that do not respond: /vm2$`, `^undeploying 1 instance$`)
 		s.wantRemoved()
 	})
 }
@@ -98,7 +98,7 @@ func TestDownWithoutAManager(t *testing.T) {
 			progress += r.Text.String() + "\n"
 		})
 		s.Must(err)
-		wantedState(t, progress, "no manager runs, so the machines are ended without their stop and undeploy recipes")
+		wantedState(t, progress, "the manager is not running, so machines are removed without running their stop and undeploy recipes")
 		s.wantRemoved()
 		if s.Memory.Exists(brokers.Embedded) {
 			t.Error("the broker is left")

@@ -62,7 +62,7 @@ func TestRefusedFaults(t *testing.T) {
 		for line, reason := range map[string]string{
 			"kill /nobody":            "no machine at /nobody",
 			"slow /vm/server x2":      "whole machine",
-			"fail start /vm/server 1": "fail by themselves",
+			"fail start /vm/server 1": "only be injected in a simulation",
 			"duplicate /vm 10%":       "reset breaks",
 			"broker start":            "the broker runs already",
 		} {
@@ -105,7 +105,7 @@ func TestBrokerThatEndsIsStartedAgain(t *testing.T) {
 			s.Set("/vm/server", lifecycle.DeployedStarted)
 		}
 
-		s.awaitText("the broker ended by itself; starting it again")
+		s.awaitText("the broker exited unexpectedly; starting it again")
 		select {
 		case <-s.Brokers().Gone():
 			t.Error("the broker counts as gone")

@@ -38,8 +38,8 @@ func production(t *testing.T, line string) story {
 func TestManagerRollsBackAndNamesTheJobsThatRan(t *testing.T) {
 	for name, tt := range map[string]struct{ migration, warning string }{
 		"no migration":       {"echo first", ""},
-		"a migration":        {"echo second", "the job /vm2/job of release 2 has already run"},
-		"a failed migration": {"exit 3", "the job /vm2/job of release 2 did not finish"},
+		"a migration":        {"echo second", "migrations that the job job has already applied in v2"},
+		"a failed migration": {"exit 3", "the job job did not finish in v2"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			fixture.Run(t, func(t *testing.T) {

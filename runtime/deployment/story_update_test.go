@@ -247,7 +247,7 @@ func TestFailedStopKeepsTheFormerValue(t *testing.T) {
 		s.Write(fixture.Files{stopScript: sh("exit 2")})
 		s.Edit(fixture.Graph, "8000", "8009")
 		wantError(t, s.update(forward).err, "rollout 2 is paused: /back/server: stop: exit code 2")
-		wantedState(t, s.planLines(), `restart /back/server with new values +it still runs with former values`)
+		wantedState(t, s.planLines(), `restart /back/server with new values +it still runs with previous values`)
 		wantNot(t, s.output(""), "8009")
 	})
 }

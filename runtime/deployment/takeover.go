@@ -140,7 +140,7 @@ func (s *Running) reportLink(key target.Key, problem error) {
 
 	err := s.changeRecord(func(r *Stored) { r.Superseded = true })
 	s.log.Warn("the manager ends", "instance", key.Scope, "reason", errors.Join(problem, err))
-	s.announce(i18n.Textf("this manager ends: %s", target.ErrSuperseded))
+	s.announce(i18n.Textf("this manager is stopping: %s", target.ErrSuperseded))
 	s.RequestLeave()
 }
 

@@ -48,7 +48,7 @@ func (p *planner) volumeCopyWarnings(copies []volumeCopy) []planline.Line {
 		return nil
 	}
 
-	advice := i18n.Text("to start with a copy of these data, use --copy-volumes")
+	advice := i18n.Text("to start with a copy of this data, use --copy-volumes")
 	if names != nil {
 		advice = i18n.Textf("%s; after a start without it, first run %s, then %s",
 			advice, p.commandLine("down"), p.commandLine(append([]string{"volume", "remove"}, names...)...))

@@ -42,7 +42,7 @@ func TestOnlyNewVolumesAreOfferedACopy(t *testing.T) {
 		"volume our-files of /web: the one of an unknown date",
 		"not used for /web: the volume shop_files, of Compose",
 		"! /db starts without the data in the volume shop_rows, of Compose",
-		"! to start with a copy of these data, use --copy-volumes; after a start without it, " +
+		"! to start with a copy of this data, use --copy-volumes; after a start without it, " +
 			"first run roboconf down, then roboconf volume remove our-rows",
 	}, lines); diff != "" {
 		t.Error(diff)

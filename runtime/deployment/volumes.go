@@ -292,7 +292,7 @@ func describeVolumeDate(v target.Volume) i18n.Text {
 
 func describeVolumeOwner(v target.Volume) i18n.Text {
 	if v.Unlabelled() {
-		return "which roboconf did not make"
+		return "which roboconf did not create"
 	}
 	return i18n.Textf("made for %s of %s in %s", v.Labels[target.LabelScope], v.Labels[target.LabelApp],
 		cmp.Or(v.Labels[target.LabelEnvironment], v.Labels[target.LabelDomain]))

@@ -195,18 +195,18 @@ func TestUnreachable(t *testing.T) {
 
 	for path, want := range map[string]string{
 		"/b/db": `/b/db is unreachable: the agent of its machine /b does not answer
-  the last try failed: heartbeat: its agent missed 3 heartbeats
+  the last attempt failed: heartbeat: its agent missed 3 heartbeats
 the exports of /b/db are withdrawn until it is reachable again
 → see whether the machine /b runs and reaches the broker`,
 		"/a/app": `/a/app is started
 /a/app uses /b/db, which is unreachable
   /b/db is unreachable: the agent of its machine /b does not answer
-    the last try failed: heartbeat: its agent missed 3 heartbeats
+    the last attempt failed: heartbeat: its agent missed 3 heartbeats
   the exports of /b/db are withdrawn until it is reachable again
 → see whether the machine /b runs and reaches the broker`,
 		"/a/other": `/a/other waits for Db
   /b/db is unreachable: the agent of its machine /b does not answer
-    the last try failed: heartbeat: its agent missed 3 heartbeats
+    the last attempt failed: heartbeat: its agent missed 3 heartbeats
   the exports of /b/db are withdrawn until it is reachable again
 → see whether the machine /b runs and reaches the broker`,
 	} {

@@ -79,7 +79,7 @@ func (p *Present) failureWords(s manager.Status) []i18n.Text {
 	case isRestartingAfterExit(s):
 		list = append(list, "starting again")
 	case !f.Next.IsZero() && p.now.IsZero():
-		list = append(list, "it is tried again")
+		list = append(list, "it will be retried")
 	case retry != "":
 		list = append(list, retry)
 	}

@@ -37,7 +37,7 @@ func NotDeployed(s lifecycle.State) i18n.Text {
 func NotForRollout(r manager.RolloutStatus, op manager.Op) i18n.Text {
 	switch paused := r.State == manager.RolloutPaused; {
 	case !r.Open():
-		return "no rollout is open"
+		return "no rollout is in progress"
 	case op == manager.PauseRollout{} && paused:
 		return "the rollout is paused"
 	case op == manager.ContinueRollout{} && !paused:

@@ -34,13 +34,13 @@ func (r Reason) describeState() i18n.Text {
 	case Started:
 		return i18n.Textf("%s is started", r.Path)
 	case Busy:
-		return i18n.Textf("%s is %s: wait until that is over", r.Path, r.stateWords())
+		return i18n.Textf("%s is %s: wait for that to finish", r.Path, r.stateWords())
 	case NotAsked:
 		return i18n.Textf("%s is not deployed: no deployment was requested, or the request is on its way", r.Path)
 	case Stopped:
-		return i18n.Textf("%s is %s: it starts on request", r.Path, r.stateWords())
+		return i18n.Textf("%s is %s: it only starts when you start it", r.Path, r.stateWords())
 	case ParentFirst:
-		return i18n.Textf("%s is %s: %s, above it, must be started first", r.Path, r.stateWords(), r.Other)
+		return i18n.Textf("%s is %s: its parent %s must be started first", r.Path, r.stateWords(), r.Other)
 	case MachineDown:
 		return i18n.Textf("%s cannot run: its machine %s is not deployed", r.Path, r.Other)
 	case MachineBusy:
@@ -50,9 +50,9 @@ func (r Reason) describeState() i18n.Text {
 	case SetupFailed:
 		return i18n.Textf("the set-up of %s failed: no recipe runs there", r.Other)
 	case Retried:
-		return i18n.Textf("it is tried again automatically: try %d", r.Count)
+		return i18n.Textf("it is retried automatically: attempt %d", r.Count)
 	case Done:
-		return i18n.Textf("%s has done its work", r.Path)
+		return i18n.Textf("%s has completed", r.Path)
 	case Unreachable:
 		return i18n.Textf("%s is unreachable: the agent of its machine %s does not answer", r.Path, r.Other)
 	case Crashes:
@@ -84,13 +84,13 @@ func (r Reason) describeImports() i18n.Text {
 	case Missing:
 		return i18n.Textf("%s waits for %s", r.Path, r.Prefix)
 	case Gives:
-		return i18n.Textf("%s could give %s, but it is %s", r.Path, r.Prefix, r.stateWords())
+		return i18n.Textf("%s could provide %s, but it is %s", r.Path, r.Prefix, r.stateWords())
 	case OnItsWay:
 		return i18n.Textf("%s is started: %s is on its way", r.Path, r.Prefix)
 	case NobodyGives:
-		return i18n.Textf("no instance can give %s", r.Prefix)
+		return i18n.Textf("no instance can provide %s", r.Prefix)
 	case ForOthers:
-		return i18n.Textf("%s gives %s only to %s", r.Path, r.Prefix, strings.Join(r.Types, ", "))
+		return i18n.Textf("%s provides %s only to %s", r.Path, r.Prefix, strings.Join(r.Types, ", "))
 	case External:
 		return i18n.Textf("%s comes from another application, but no bound application exports it", r.Prefix)
 	case Deadlock:
@@ -100,7 +100,7 @@ func (r Reason) describeImports() i18n.Text {
 	case UsesUnreachable:
 		return i18n.Textf("%s uses %s, which is unreachable", r.Path, r.Other)
 	case More:
-		return i18n.Textf("%d more could give %s", r.Count, r.Prefix)
+		return i18n.Textf("%d more could provide %s", r.Count, r.Prefix)
 	}
 
 	return ""
@@ -116,7 +116,7 @@ func (r Reason) describeFailure() i18n.Text {
 	case f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Unready: // The failure was not a try.
 		return f.Words()
 	default:
-		return i18n.Textf("the last try failed: %s", f)
+		return i18n.Textf("the last attempt failed: %s", f)
 	}
 }
 
@@ -145,7 +145,7 @@ func (a Advice) Words() i18n.Text {
 	case Revive:
 		return i18n.Textf("see whether the machine %s runs and reaches the broker", a.Path)
 	case Await:
-		return i18n.Textf("wait until the engine runs %s again: its instances then come back by themselves", a.Path)
+		return i18n.Textf("wait until the engine runs %s again: its instances then restart automatically", a.Path)
 	case UseRun:
 		return i18n.Textf("if it is a server, write its command as run = ... in recipe.properties of %s", a.Component)
 	}

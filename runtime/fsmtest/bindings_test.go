@@ -81,7 +81,7 @@ func TestChangedForMovesImporters(t *testing.T) {
 	}
 
 	lines := explain.Why(b.Manager.Graph(App), b.Manager.Statuses(App), shop).Lines()
-	if !slices.Contains(lines, "  "+shopDB+" gives Binding only to Blog") {
+	if !slices.Contains(lines, "  "+shopDB+" provides Binding only to Blog") {
 		t.Errorf("why says %q", lines)
 	}
 

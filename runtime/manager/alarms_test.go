@@ -263,7 +263,7 @@ func TestAlarmsMakeNoLoop(t *testing.T) {
 	d.pass(24 * time.Hour)
 	d.want("one for each rule and for the delivery: "+fmt.Sprint(d.alarms), len(d.alarms), 5)
 	d.operate(manager.SetScripts{})
-	d.want("without the rules", d.view().Alarms, "[an alarm was not delivered: away]")
+	d.want("without the rules", d.view().Alarms, "[an alert was not delivered: away]")
 }
 
 func TestAlarmsMakeNoStorm(t *testing.T) {
@@ -306,7 +306,7 @@ func TestDeliveryIsRepeated(t *testing.T) {
 		}
 
 		d.want("webhooks", len(d.sent[command.Webhook]), 1)
-		d.want("shown", slices.Contains(d.view().Alarms, "an alarm was not delivered: no"), refusal.Error != "")
+		d.want("shown", slices.Contains(d.view().Alarms, "an alert was not delivered: no"), refusal.Error != "")
 	}
 }
 

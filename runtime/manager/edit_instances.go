@@ -25,8 +25,8 @@ func (m *Manager) createApp(name string, op Create) []error {
 		return []error{i18n.Errorf("create %s: there is a damaged application of that name; delete it first, "+
 			"or choose another name", name)}
 	case !model.IsAppName(name):
-		return []error{i18n.Errorf("create %q: a name begins with a letter or _, followed by letters, digits, "+
-			"_ - . ( ) or blanks", name)}
+		return []error{i18n.Errorf("create %q: a name begins with a letter or _, followed by letters, digits, _ - "+
+			". ( ) or spaces", name)}
 	case t == nil || t.Graph == nil:
 		return []error{i18n.Errorf("create %s: its template has no graph", name)}
 	}

@@ -65,7 +65,7 @@ func TestWebhooksAndAlarms(t *testing.T) {
 	}
 
 	if err := w.Wait(t.Context(), "hello", func(a App) bool {
-		return slices.Contains(a.Automation.Alarms, "an alarm was not delivered: this manager cannot send e-mail")
+		return slices.Contains(a.Automation.Alarms, "an alert was not delivered: this manager cannot send e-mail")
 	}); err != nil {
 		t.Fatal(err)
 	}

@@ -61,7 +61,7 @@ func (m *Manager) clearHost(ctx context.Context, machine manager.Machine, handle
 		paths[k] = st.Path
 	}
 
-	text := i18n.Textf("%s is ended although %s; its host may still have %s",
+	text := i18n.Textf("%s is removed although %s; its host may still have %s",
 		machine.Path, err, strings.Join(paths, ", "))
 	m.log.Warn(text.String(), "app", machine.App)
 	m.feed.Publish(feed.Event{What: feed.Said, App: machine.App, Text: text})
@@ -88,7 +88,7 @@ func (m *Manager) undeploySoftware(ctx context.Context, machine manager.Machine)
 		expired := manager.ErrSilentAgent
 		if slices.ContainsFunc(left, func(st manager.Status) bool { return st.State.Transitive() }) {
 			timeout = recipeTimeout
-			expired = i18n.Errorf("a recipe did not end within %s", recipeTimeout)
+			expired = i18n.Errorf("a recipe did not finish within %s", recipeTimeout)
 		}
 
 		before := left

@@ -34,7 +34,7 @@ func TestInstancesLeaveBeforeTheirMachine(t *testing.T) {
 			name:  "the agent has just died",
 			stays: true,
 			dead:  true,
-			said:  "/app1 is ended although its agent does not answer",
+			said:  "/app1 is removed although its agent does not answer",
 		},
 		{name: "the agent is silent", stays: true, dead: true, checkEvery: time.Second, said: "does not answer"},
 	} {

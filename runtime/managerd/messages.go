@@ -29,7 +29,7 @@ func (m *Manager) sendMessage(ctx context.Context, e manager.Outside) (err error
 	}
 
 	m.log.Warn("send a message", "app", e.App, "error", err)
-	text := i18n.Textf("a message was not sent, and its command goes on: %w", err)
+	text := i18n.Textf("a message was not sent, and its command continues: %w", err)
 	m.feed.Publish(feed.Event{What: feed.Said, App: e.App, Text: text})
 
 	return nil

@@ -146,7 +146,7 @@ func (m *Manager) Create(ctx context.Context, app string, id template.ID, descri
 	switch {
 	case !model.IsAppName(app):
 		return i18n.Errorf("create %q: the name of an application begins with a letter or _, followed by letters, "+
-			"digits, blanks, _ - . ( )", app)
+			"digits, spaces, _ - . ( )", app)
 	case !ok:
 		return i18n.Errorf("create %s: there is no template %s", app, id)
 	}

@@ -102,7 +102,7 @@ func (w Why) otherWords() i18n.Text {
 		}
 		return "[[state]]ready"
 	case WhyFinished:
-		return "its program has ended with exit code 0"
+		return "its program exited with code 0"
 	case WhyUpgrade:
 		return i18n.Textf("upgraded: %s", w.Detail)
 	case WhyReboot:

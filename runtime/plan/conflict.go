@@ -205,8 +205,8 @@ func (o *orderer) rollbackConflict() *Conflict {
 	}
 
 	return &Conflict{Lines: []rollout.Line{*l}, unfixable: true, Reasons: []i18n.Text{
-		i18n.Textf("the job %s has run with the later release, and nothing undoes a job", job),
-		"push a corrected release; or restore the data, then push the former files",
+		i18n.Textf("the job %s has run with the later release, and jobs cannot be rolled back", job),
+		"deploy a corrected release; or restore the data, then deploy the previous files",
 	}}
 }
 

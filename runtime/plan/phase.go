@@ -148,7 +148,7 @@ func (w *stepWriter) writePhase(e phaseEntry, units []*unit, write func()) {
 	d.entries = []phaseEntry{e}
 
 	if job, l := w.findIrreversibleJob(e.started); l != nil && !w.noReturnWritten && !w.want.Back {
-		d.NoReturn = i18n.Textf("nothing undoes the job %s, and %s forbids the way back", job, l.Cite())
+		d.NoReturn = i18n.Textf("the job %s cannot be undone, and %s forbids a rollback", job, l.Cite())
 		w.noReturnWritten = true
 		w.steps[first].noReturn = d.NoReturn
 	}

@@ -313,7 +313,7 @@ func (f restartFinder) describeValueChange(path string, i *model.Instance) (reas
 		return i18n.Textf("the value of %s changed", drawn[0]), nil
 	}
 
-	return "it still runs with former values", nil
+	return "it still runs with previous values", nil
 }
 
 // currentInstance returns a visited instance as the manager has it.

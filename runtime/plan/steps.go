@@ -303,7 +303,7 @@ func (p *planner) addRecipeSteps() {
 		case isPartOfUpgrade:
 			continue // The instance gets the files with its upgrade.
 		case p.startFailed[path]:
-			effect = "its failed start is tried again"
+			effect = "its failed start is retried"
 		case p.isRestarted(path):
 			effect = "used by its restart"
 		case areAllProbeFiles(files):

@@ -446,7 +446,7 @@ func TestPointOfNoReturn(t *testing.T) {
 	s.push(tiers("bba", 2, lines[:2]...))
 	s.expect(manager.RolloutPaused, "bb")
 	if errs := s.Do(manager.AbortRollout{}); !strings.Contains(fmt.Sprint(errs),
-		"nothing undoes the job /back/schema") {
+		"the job /back/schema cannot be undone") {
 		t.Fatalf("the abort gives %v", errs)
 	}
 

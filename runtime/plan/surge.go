@@ -50,7 +50,7 @@ func (o *orderer) addSurge(l rollout.Line) (instances int) {
 		asked := l.Amount.Ceil(machines)
 		machines = min(asked, max(machines, maxSurgeMachines))
 		if machines < asked && originals != nil {
-			o.warn("%s is limited to %d, because no more copies are needed", l.Cite(), machines)
+			o.warn("%s is limited to %d, because no more replicas are needed", l.Cite(), machines)
 		}
 	}
 

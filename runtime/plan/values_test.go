@@ -139,7 +139,7 @@ func TestInterruptedChangeOfValues(t *testing.T) {
 	now := shop(t, "port = 1", "port = 2")
 	b.Do(manager.SetGraph{Graph: now.Graph})
 
-	const want = "1 restart /back/db with new values it still runs with former values"
+	const want = "1 restart /back/db with new values it still runs with previous values"
 	if p := plan.Make(plan.Want{App: now}, have(b, nil)); words(p.String()) != want {
 		t.Errorf("the next plan is\n%s", p)
 	}

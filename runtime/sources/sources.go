@@ -199,7 +199,7 @@ func CheckConfined(app string) error {
 
 	for _, name := range loaded.GitSources() {
 		if _, inside := relativePath(trust.Folder(app), newSource(app, loaded, name).dir); !inside {
-			return i18n.Errorf("the source %s is not among the files; send them with roboconf push", name)
+			return i18n.Errorf("the source %s is not among the files; send them with roboconf deploy", name)
 		}
 	}
 

@@ -137,7 +137,7 @@ func (p presenter) healthCard(app api.App) api.Card {
 	backup, alarms := p.Current().Data().Status(time.Now())
 	card.Lines = append(card.Lines, p.translateAll(append(present.Backup(backup, time.Now()), alarms...)...)...)
 	if n := len(app.Automation.Alarms) + len(alarms); n > 0 {
-		card.Badges = append(card.Badges, p.badge(api.ToneFailed, i18n.Textf("alarms: %d", n)))
+		card.Badges = append(card.Badges, p.badge(api.ToneFailed, i18n.Textf("alerts: %d", n)))
 	}
 
 	for _, f := range p.Faults() {

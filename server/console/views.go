@@ -174,9 +174,10 @@ const (
 	warnStopAll i18n.Text = "This stops all software of the application. Its machines keep running."
 	warnRestart i18n.Text = "This stops the instance and what runs on it, then starts them. Instances that need it may stop too."
 	warnApply   i18n.Text = "This executes the steps of the plan. Some of them stop instances that are running."
-	warnPromote i18n.Text = "The rollout passes this gate and goes on to the next one, or to its end. Its steps may stop instances."
-	warnResume  i18n.Text = "The rollout goes on, and repeats a step that failed. Its steps may stop instances."
-	warnDelete  i18n.Text = "Undeploy recipes may delete data, and the disks of removed machines are lost."
+	warnPromote i18n.Text = "The rollout passes this gate and continues to the next one, or to its end. Its steps " +
+		"may stop instances."
+	warnResume i18n.Text = "The rollout resumes, and repeats a step that failed. Its steps may stop instances."
+	warnDelete i18n.Text = "Undeploy recipes may delete data, and the disks of removed machines are lost."
 )
 
 // operationAction returns the action that sends an operation to the manager.

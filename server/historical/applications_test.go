@@ -89,7 +89,7 @@ func TestLifeOfAnApplication(t *testing.T) { // RA-7, RA-22
 		s.ok(create("Ete 1", "web"), "{…}")
 		s.Must(s.app("first").RequestDown(s.t.Context(), func(api.Report) {}))
 		s.ok("GET /applications/templates", `[{"name":"web",…"apps":["Ete 1"],"tags":[]}]`)
-		s.fails(403, "DELETE /applications/Ete 1", "its last application")
+		s.fails(403, "DELETE /applications/Ete 1", "last application")
 	})
 }
 

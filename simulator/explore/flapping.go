@@ -29,7 +29,7 @@ func describeFlapping(u simulator.Unrest) i18n.Text {
 	text := i18n.Textf("%s: in %s, %d instances are added and %d removed", who, period, added, removed)
 	switch {
 	case u.Braked:
-		return i18n.Textf("%s, until an alarm stops it", text)
+		return i18n.Textf("%s, until an alert stops it", text)
 	case u.Turns >= simulator.Lasting:
 		return text
 	case u.Loops():

@@ -187,7 +187,7 @@ func (p *playback) runStep(ctx context.Context, s scenario.Step) error {
 		return i18n.Errorf("probes measure the real load: only a simulation can set it")
 
 	case scenario.Push:
-		return i18n.Errorf("only a simulation can make up a release: use roboconf up or push")
+		return i18n.Errorf("only a simulation can make up a release: use roboconf up or deploy")
 
 	case scenario.Run:
 		_ = retry.Sleep(ctx, s.For)

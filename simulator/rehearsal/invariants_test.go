@@ -149,7 +149,7 @@ func TestOnlyCuresThatWorkAreNamed(t *testing.T) {
 	s.Plan.Conflict.Cures = append(s.Plan.Conflict.Cures, plan.Cure{Text: "hope", Plan: wrong})
 
 	text := strings.Join(planline.Strings(present.Conflict(*Refusal(s))), "\n")
-	if !strings.Contains(text, "This gives a plan: push --at-once\n") || !strings.Contains(text, "no Web serves") ||
+	if !strings.Contains(text, "Possible fix: push --at-once\n") || !strings.Contains(text, "no Web serves") ||
 		strings.Contains(text, "hope") {
 		t.Error(text)
 	}
@@ -166,7 +166,7 @@ func TestFaultsThatWereNotTriedAreNamed(t *testing.T) {
 
 		r := Rehearse(s)
 		text := report(s, r)
-		if r.Faults == all || strings.Count(text, "not tried: ") != all-r.Faults || strings.Contains(text, "the same") {
+		if r.Faults == all || strings.Count(text, "not tested: ") != all-r.Faults || strings.Contains(text, "the same") {
 			t.Error(text)
 		}
 	}

@@ -100,34 +100,34 @@ func TestRehearse(t *testing.T) {
 	}{
 		"a first deployment": {from(nil, lamp(t)), `if an agent is killed, check /app1/tomcat, /app1/tomcat/guestbook`},
 		"one Tomcat more": {from(lamp(t), lamp(t, "count: 2", "count: 3")), `nothing that runs is stopped
-takes about 15s, the way back 4s; times are guesses, see roboconf calibrate
+takes about 15s, a rollback 4s; times are estimates, see roboconf calibrate
 if an agent is killed at step 2, check /app3/tomcat, /app3/tomcat/guestbook`},
 		"one Tomcat less": {
-			from(lamp(t), lamp(t, "count: 2", "count: 1")), `! step 1 may lose the data of /app2 for good
-takes about 6s, the way back 15s; times are guesses, see roboconf calibrate
+			from(lamp(t), lamp(t, "count: 2", "count: 1")), `! step 1 may permanently delete the data of /app2
+takes about 6s, a rollback 15s; times are estimates, see roboconf calibrate
 if network, agents or manager fail for a minute, the result is the same`,
 		},
 		"another database": {
 			from(lamp(t), lamp(t, "name: mysql", "name: mariadb")), `stops for about 16s: /front/haproxy
 stops for about 13s: /app1/tomcat/guestbook
 stops for about 11s: /app2/tomcat/guestbook
-! step 4 may lose the data of /back/mysql for good
-takes about 16s, the way back 12s; times are guesses, see roboconf calibrate
+! step 4 may permanently delete the data of /back/mysql
+takes about 16s, a rollback 12s; times are estimates, see roboconf calibrate
 if network, agents or manager fail for a minute, the result is the same`,
 		},
 		"another default of the Tomcats": {
 			from(lamp(t), lamp(t, "port = 8080", "port = 8081")),
-			`restarts in about 7s, unnoticed by visitors: /app1/tomcat
-restarts in about 5s, unnoticed by visitors: /app2/tomcat
-takes about 14s, the way back 12s; times are guesses, see roboconf calibrate
+			`restarts in about 7s, without downtime: /app1/tomcat
+restarts in about 5s, without downtime: /app2/tomcat
+takes about 14s, a rollback 12s; times are estimates, see roboconf calibrate
 if network, agents or manager fail for a minute, the result is the same`,
 		},
 		"another port of both Tomcats, which are replaced": {
-			replacedTomcats(t), `restarts in about 12s, unnoticed by visitors: /app1/tomcat
-restarts in about 11s, unnoticed by visitors: /app2/tomcat
-! step 1 may lose the data of /app1/tomcat for good
-! step 5 may lose the data of /app2/tomcat for good
-takes about 25s, the way back 12s; times are guesses, see roboconf calibrate
+			replacedTomcats(t), `restarts in about 12s, without downtime: /app1/tomcat
+restarts in about 11s, without downtime: /app2/tomcat
+! step 1 may permanently delete the data of /app1/tomcat
+! step 5 may permanently delete the data of /app2/tomcat
+takes about 25s, a rollback 12s; times are estimates, see roboconf calibrate
 if an agent is killed at step 4, check /app1/tomcat/guestbook
 if an agent is killed at step 8, check /app2/tomcat/guestbook`,
 		},

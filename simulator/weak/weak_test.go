@@ -92,7 +92,7 @@ func TestLosses(t *testing.T) {
 		{"machine /db|down until you act (?)|data kept on a volume\n", []edit{volume}, nil},
 		{"data lost: db (?)\n", []edit{volume, {instances, "/srv/db", "/srv/d"}}, nil},
 		{"server|down until you act|data lost: db|no backup", []edit{volume, repair}, []string{"repair"}},
-		{"machine /web1, 1 of 2|unnoticed|other copies", []edit{twoWebs}, nil},
+		{"machine /web1, 1 of 2|unnoticed|other replicas", []edit{twoWebs}, nil},
 		{"/web1, 1 of 2|errors for about", []edit{twoWebs, {"graph/Balancer/templates/haproxy.cfg", "", "#"}}, nil},
 		{"/web|down until you act|once the rules are accepted: down for about 5 min", []edit{repair}, nil},
 		{"/web|down for about 5 min", []edit{repair}, []string{"repair"}},

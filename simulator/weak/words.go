@@ -42,7 +42,7 @@ func (l Loss) Title() i18n.Text {
 func (o Outcome) Words() i18n.Text {
 	switch {
 	case o.Split:
-		return "data split between copies"
+		return "data split between replicas"
 	case o.Visitors == Down && o.Lasting:
 		return "down until you act"
 	case o.Visitors == Down:
@@ -98,7 +98,7 @@ func (l Loss) DataWords() i18n.Text {
 	case l.Loses(SinceBackup):
 		return "data of the last backup"
 	case l.Loses(Replicated):
-		return markIfGuessed("data on other copies", true)
+		return markIfGuessed("data on other replicas", true)
 	case l.Kind == Machine && l.Data != nil && !l.Split:
 		return markIfGuessed("data kept on a volume", slices.Contains(l.Guesses, GuessData))
 	}
@@ -143,7 +143,7 @@ func (r *Report) Notes(l Loss) (lines []i18n.Text) {
 		lines = append(lines, i18n.Textf("stopped until you act: %s", strings.Join(l.Stopped, ", ")))
 	}
 	if l.Rerouted && l.Kind == Machine {
-		lines = append(lines, "other copies serve; its open requests fail, a few others wait")
+		lines = append(lines, "other replicas serve; its open requests fail, a few others wait")
 	}
 
 	if l.Kind == Server && l.Data != nil {
@@ -172,7 +172,7 @@ func (r *Report) Explain(g Guess) i18n.Text {
 	case GuessDurations:
 		return "durations are defaults; roboconf calibrate measures yours"
 	case GuessEntry:
-		return i18n.Textf("no port is published, so visitors enter at %s", strings.Join(r.Entries, ", "))
+		return i18n.Textf("no port is published, so traffic enters at %s", strings.Join(r.Entries, ", "))
 	case GuessNeeded:
 		return "each request needs all that is imported, also a cache or a queue"
 	case GuessUnneeded:
@@ -197,7 +197,7 @@ func (r *Report) Explain(g Guess) i18n.Text {
 func (f Fix) Title() i18n.Text {
 	switch f.Remedy {
 	case AddCopy:
-		return i18n.Textf("run a second copy of %s", f.Service)
+		return i18n.Textf("run a second replica of %s", f.Service)
 	case AddRestart:
 		return i18n.Textf("restart %s when it crashes", f.Service)
 	case AddVolume:
@@ -213,11 +213,11 @@ func (f Fix) Title() i18n.Text {
 func (f Fix) Cautions() (lines []i18n.Text) {
 	switch f.Remedy {
 	case AddCopy:
-		lines = append(lines, i18n.Plural(f.Machines, "%d more machine; copies share no files and no memory",
-			"%d more machines; copies share no files and no memory"))
+		lines = append(lines, i18n.Plural(f.Machines, "%d more machine; replicas share no files and no memory",
+			"%d more machines; replicas share no files and no memory"))
 		if f.Suspect != "" {
 			lines = append(lines,
-				i18n.Textf("check %s: with SQLite or uploads on its disk, each copy has other data", f.Suspect))
+				i18n.Textf("check %s: with SQLite or uploads on its disk, each replica has different data", f.Suspect))
 		}
 	case AddVolume:
 		lines = append(lines, "the volume starts empty: save the data of a deployment first")

@@ -60,7 +60,7 @@ func Lines(o Outcome, started int) []i18n.Text {
 	}
 
 	if o.Visitor != nil && len(o.Effects) > 0 {
-		lines = append(lines, i18n.Textf("For visitors: %s.", o.Visitor))
+		lines = append(lines, i18n.Textf("For users: %s.", o.Visitor))
 	}
 
 	return append(lines, o.Endings()...)

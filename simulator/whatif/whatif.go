@@ -131,7 +131,7 @@ func Do(w World, steps []scenario.Step) error {
 				return err
 			}
 		case scenario.Push:
-			return i18n.Errorf("%s: this step is for scenarios; roboconf plan simulates a push", s)
+			return i18n.Errorf("%s: this step is for scenarios; roboconf plan simulates a deployment", s)
 		}
 	}
 

@@ -66,5 +66,5 @@ func sendLegacy(ctx context.Context, socket string, r Request, take Take) error 
 		return ctx.Err()
 	}
 
-	return i18n.Errorf("the program ended before its answer did")
+	return i18n.Errorf("the program exited before its answer was complete")
 }

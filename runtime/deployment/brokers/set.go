@@ -75,8 +75,8 @@ func (s *Set) openBrokers(ctx context.Context) (err error) {
 	if next := s.state.Next; next != nil {
 		s.next, err = s.cfg.openBroker(ctx, next.Broker, next.Address)
 		if err != nil {
-			return i18n.Errorf("go on to the broker %s, to which agents have gone: %w; "+
-				"when that cannot be mended, roboconf down takes everything away", next.Broker, err)
+			return i18n.Errorf("switch to the broker %s, which the agents already use: %w; if that cannot be "+
+				"fixed, roboconf down removes everything", next.Broker, err)
 		}
 		s.watch(s.next)
 	}
@@ -272,7 +272,7 @@ func (s *Set) restartExited(b *broker, ended *Process) error {
 		}
 	}()
 
-	s.cfg.Announce("the broker ended by itself; starting it again")
+	s.cfg.Announce("the broker exited unexpectedly; starting it again")
 
 	if err := b.stop(ctx, ended); err != nil {
 		s.cfg.Log.Warn("clear up after the broker", "error", err)

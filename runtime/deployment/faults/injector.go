@@ -157,7 +157,7 @@ func (s *Injector) injectFault(ctx context.Context, app string, f fault.Fault) e
 		return s.stopBroker(ctx, f)
 
 	case fault.Fail:
-		return i18n.Errorf("recipes of real machines fail by themselves: the simulation alone can make them")
+		return i18n.Errorf("recipe failures can only be injected in a simulation, not on real machines")
 
 	case fault.Duplicate:
 		return i18n.Errorf("a broker repeats only what was not confirmed: " +

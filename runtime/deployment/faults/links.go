@@ -65,7 +65,7 @@ func Open(o Options) (*Injector, error) {
 		l, err := net.Listen("tcp", k.Address)
 		if err != nil {
 			s.Close()
-			const advice i18n.Text = "try again when it is free, or end what has it"
+			const advice i18n.Text = "try again when it is free, or stop the program that uses it"
 			return nil, i18n.Errorf("%s: %w; the agent of %s knows this address: %s",
 				openLinkAction, err, k.Key.Scope, advice)
 		}

@@ -57,7 +57,7 @@ func (e resticError) Words() i18n.Text {
 	}
 
 	if kept == nil {
-		return i18n.Textf("restic has ended with the exit code %d", e.failed.Code)
+		return i18n.Textf("restic exited with code %d", e.failed.Code)
 	}
 
 	return i18n.Raw(strings.Join(kept, "; "))

@@ -71,6 +71,6 @@ func (d Data) checkVolumes(ctx context.Context, handler target.BackupHandler, wa
 		Target: d.Environment,
 		Class:  target.Invalid,
 		Err:    i18n.Errorf("%s", loss.reason),
-		Fix:    "run roboconf backup restore, or confirm the plan of roboconf push",
+		Fix:    "run roboconf backup restore, or confirm the plan of roboconf deploy",
 	}
 }

@@ -127,7 +127,7 @@ func (p Choice) ForeignNote(uploader api.Caller) planline.Line {
 	current := p.Kept.Current()
 
 	if p.Deployed {
-		return planline.Notef("this plan has the files of release %d, which %s has sent", current.Number, current.By)
+		return planline.Notef("this plan has the files of release %d, which %s deployed", current.Number, current.By)
 	}
 
 	if restored, kept := p.Kept.find(current.Returns); kept &&
@@ -136,8 +136,8 @@ func (p Choice) ForeignNote(uploader api.Caller) planline.Line {
 	}
 
 	if !p.Same && ((current.Foreign && !p.Foreign) || current.isFromOtherCaller(uploader)) {
-		return planline.Warningf("%s has sent release %d from another folder; "+
-			"this undoes its changes unless your files have them", current.By, current.Number)
+		return planline.Warningf("%s deployed release %d from another folder; this undoes its changes unless your "+
+			"files include them", current.By, current.Number)
 	}
 
 	return planline.Line{}

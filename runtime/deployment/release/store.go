@@ -95,7 +95,7 @@ func (s *Store) readIndex() (List, error) {
 		return nil, i18n.Errorf("read %s: it was written by a newer roboconf; use that one", file)
 	}
 	if err != nil {
-		return nil, i18n.Errorf("read %s: %w; if you delete it, only the former releases are lost", file, err)
+		return nil, i18n.Errorf("read %s: %w; if you delete it, only the previous releases are lost", file, err)
 	}
 
 	return stored.Releases, nil

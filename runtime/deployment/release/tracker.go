@@ -294,7 +294,7 @@ func (t *Tracker[P]) updateAndRollBack(ctx context.Context, stuck bool) error {
 	t.lastRollback.Store(&rollback)
 
 	if rollback.Err != nil {
-		t.hooks.Announce(i18n.Textf("release %d stays, because the way back cannot begin: %v",
+		t.hooks.Announce(i18n.Textf("release %d stays, because the rollback cannot start: %v",
 			current.Number, rollback.Err))
 	}
 

@@ -80,7 +80,7 @@ func (u Undeployment) Run(ctx context.Context) (done bool) {
 		err = u.EndMachines(ctx)
 	}
 	if err != nil {
-		u.Progress.Report(i18n.Textf("not everything could be undone: %v; it is ended by force", err))
+		u.Progress.Report(i18n.Textf("graceful shutdown failed: %v; forcing removal", err))
 	}
 
 	return err == nil
@@ -93,7 +93,7 @@ func (u Undeployment) statuses() []manager.Status {
 
 // EndMachines removes the machines of the application, then deletes the application from the manager.
 func (u Undeployment) EndMachines(ctx context.Context) error {
-	u.Progress.Report("ending machines")
+	u.Progress.Report("removing machines")
 
 	if err := u.Manager.Shutdown(ctx, u.App); err != nil {
 		return err
@@ -130,7 +130,7 @@ func (u Undeployment) undeploySoftware(ctx context.Context) error {
 	}
 
 	if len(silent) > 0 {
-		u.Progress.Report(i18n.Textf("nothing is undeployed on machines whose agents are silent: %s",
+		u.Progress.Report(i18n.Textf("skipping the undeploy recipes on machines that do not respond: %s",
 			strings.Join(silent, ", ")))
 	}
 
@@ -233,7 +233,7 @@ func (u Undeployment) awaitProgress(ctx context.Context, pending func(manager.St
 	defer force.Stop()
 
 	hint := time.AfterFunc(hintAfter, func() {
-		u.Progress.Report(i18n.Textf("waiting for %s; without progress for %s it is ended by force",
+		u.Progress.Report(i18n.Textf("waiting for %s; it will be killed after %s without progress",
 			u.describePending(pending), time.Duration(grace.Load())))
 	})
 
@@ -255,7 +255,7 @@ func (u Undeployment) awaitProgress(ctx context.Context, pending func(manager.St
 	})
 
 	if within.Err() != nil {
-		return i18n.Errorf("no end of %s", u.describePending(pending))
+		return i18n.Errorf("timed out waiting for %s", u.describePending(pending))
 	}
 
 	return err

@@ -58,8 +58,8 @@ func (k *Keeper) awaitPage(ctx context.Context, site ingress.Site, url string, b
 		status, err := site.Visit(ctx, url)
 		if status == http.StatusBadRequest {
 			if servesLocalhost(ctx, backends) {
-				return i18n.Errorf("%s does not serve: the program runs, but refuses that name with 400; allow it, as "+
-					"Django does in ALLOWED_HOSTS, and push again", url)
+				return i18n.Errorf("%s does not serve: the program runs, but refuses that name with 400; allow it, "+
+					"as Django does in ALLOWED_HOSTS, and deploy again", url)
 			}
 
 			k.progress(i18n.Textf("warning: %s answers with 400; the program may have to allow that name, as Django does "+
@@ -106,7 +106,7 @@ func missingPageWarning(ctx context.Context, site ingress.Site, siteURL, checkPa
 	}
 
 	return i18n.Textf("warning: the page %s answers with 404, so checking it cannot show whether a release works; "+
-		"set web.check in the file of the environment to a page that visitors use", checkPath)
+		"set web.check in the environment file to a page that users visit", checkPath)
 }
 
 // servesLocalhost reports whether a ready program accepts a request for one of the host names that it has in a lab.

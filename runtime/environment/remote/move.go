@@ -109,12 +109,13 @@ func (g moveGuard) markIfMoved(ctx context.Context, p *api.Plan) error {
 		return err
 	}
 
-	loss := i18n.Textf("%s was last deployed on %s as %s; this plan starts it without those data, and stops nothing "+
-		"there. To keep them, undo the change of the server or account, or bring a backup with roboconf backup restore",
+	loss := i18n.Textf("%s was last deployed on %s as %s; this plan starts it without that data, and stops nothing "+
+		"there. To keep the data, undo the change of the server or account, or restore a backup with roboconf "+
+		"backup restore",
 		g.environment, g.last.Host, g.last.App)
 	if g.last.App != g.name {
-		loss = i18n.Textf("%s was last deployed on %s as %s; under another name it starts without those data, and "+
-			"the former one runs on. To keep them, undo the change of name in the descriptor",
+		loss = i18n.Textf("%s was last deployed on %s as %s; under another name it starts without that data, and "+
+			"the previous one keeps running. To keep the data, undo the change of name in the descriptor",
 			g.environment, g.last.Host, g.last.App)
 	}
 

@@ -185,7 +185,7 @@ func (r *Application) planWithoutServer(ctx context.Context, request client.Requ
 	r.mu.Unlock()
 
 	if off {
-		return r.sendPlaceholderPlan("the plan of the application follows when the server runs", take)
+		return r.sendPlaceholderPlan("the application's plan follows once the server is running", take)
 	}
 
 	// Lines about volumes are dropped, because only the server knows its volumes.
@@ -197,7 +197,7 @@ func (r *Application) planWithoutServer(ctx context.Context, request client.Requ
 		return err
 	}
 
-	return r.sendPlaceholderPlan("the plan of the application follows when its images are built", take)
+	return r.sendPlaceholderPlan("the application's plan follows once its images are built", take)
 }
 
 // sendPlaceholderPlan answers with a plan that has only a note.
@@ -223,7 +223,10 @@ func (r *Application) answerPreflight(ctx context.Context, take client.Take) err
 		return err
 	}
 
-	need := api.Requirement{Name: "server", Found: "a push can use it", Problem: i18n.Join("; ", review.Blockers...)}
+	need := api.Requirement{
+		Name: "server", Found: "ready for a deployment",
+		Problem: i18n.Join("; ", review.Blockers...),
+	}
 	return sendValue(api.Preflight{Where: "containers on one server", Needs: []api.Requirement{need}}, take)
 }
 
@@ -255,8 +258,8 @@ func (r *Application) reviewHost(ctx context.Context) (all MachineReview, err er
 	}
 
 	if !boots {
-		all.Lines = append(all.Lines, planline.Warningf("the manager will not start with %s, so backups, repairs and "+
-			"alarms end at a reboot; it needs systemd and sudo, or cron", r.conn.String()))
+		all.Lines = append(all.Lines, planline.Warningf("the manager will not start with %s, so backups, repairs "+
+			"and alerts stop after a reboot; it needs systemd and sudo, or cron", r.conn.String()))
 	}
 
 	return all, nil

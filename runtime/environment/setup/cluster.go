@@ -59,7 +59,7 @@ func (a Application) checkRegistry(d Draft) error {
 // describeCluster returns a warning for the summary if a cluster needs a registry and has none.
 func (a Application) describeCluster(d Draft) []string {
 	if _, built := a.clusterImages(d.Kind); built && d.Value(TopicRegistry) == "" {
-		return []string{a.translate("The model builds images: without a registry, a push will be refused.")}
+		return []string{a.translate("The model builds images: without a registry, it cannot be deployed.")}
 	}
 	return nil
 }

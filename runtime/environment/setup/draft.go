@@ -295,12 +295,13 @@ func (a Application) summaryLines(d Draft) (lines []string) {
 
 	lines = append(lines, a.describeOtherLayout(d)...)
 	if end := d.Value(TopicExpires); isNever(end) {
-		lines = append(lines, a.translate("It has no end: it runs until you destroy it."))
+		lines = append(lines, a.translate("It never expires: it runs until you destroy it."))
 	} else if d.oneServer() && d.Kind.isCloud() {
-		lines = append(lines, a.translate("It powers off %s after the first push; its data stay, and may cost.", end))
+		lines = append(lines, a.translate("It powers off %s after the first deployment; its data is kept, and may "+
+			"still be billed.", end))
 	} else {
 		lines = append(lines,
-			a.translate("It is destroyed %s after the first push, with the data on its machines.", end))
+			a.translate("It is destroyed %s after the first deployment, with the data on its machines.", end))
 	}
 
 	switch networks, _ := targetkeys.ParseAllow(d.Value(TopicAllow)); { // checkDraft has validated them

@@ -281,7 +281,7 @@ func (a Application) describeLayout(d Draft) (lines []string) {
 	}
 
 	if d.size.images > 0 {
-		lines = append(lines, a.translate("The model has images, which need one-server: a push will be refused."))
+		lines = append(lines, a.translate("The model has images, which need one-server: it cannot be deployed."))
 	}
 
 	if hosts := d.hosts(); len(hosts) > 0 && d.size.machines > len(hosts) {
@@ -370,7 +370,7 @@ func (t *propertiesBuilder) writeServer(d Draft) {
 		t.set(targetkeys.Domain, domain)
 	}
 
-	t.comment("A new version gets visitors only when this page answers without a server error.")
+	t.comment("A new version receives traffic only when this page answers without a server error.")
 	t.set(targetkeys.WebCheck, "/")
 
 	if backup := d.Value(TopicBackup); backup != "" {

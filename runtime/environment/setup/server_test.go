@@ -22,7 +22,7 @@ func TestOneServerInACloud(t *testing.T) {
 	answers := target.Answers{"domain": "https://Shop.example.org/ www.example.org."}
 	contains(t, strings.Join(u.propose(nil).Summary, "\n"), "219.00 USD", "With one-server: 66.20 USD")
 	d := u.Propose(t.Context(), u.propose(nil), answers)
-	contains(t, strings.Join(d.Summary, "\n"), "One server: ", "66.20 USD", "With machine-each: 219.00 USD", "no end")
+	contains(t, strings.Join(d.Summary, "\n"), "One server: ", "66.20 USD", "With machine-each: 219.00 USD", "never expires")
 	u.add(answers)
 	contains(t, u.files()[environmentFile], "domain = shop.example.org, www.example.org\n")
 

@@ -84,7 +84,7 @@ func TestDefaultsMakeAnEnvironment(t *testing.T) {
 	if want := []string{
 		"2 machines: 0.060 USD an hour, 43.80 USD a month (prices of 2026-12-01).",
 		"With one-server: 22.40 USD a month.",
-		"It is destroyed 8h after the first push, with the data on its machines.",
+		"It is destroyed 8h after the first deployment, with the data on its machines.",
 		"SSH and the published ports are open to every address.",
 	}; !slices.Equal(d.Summary, want) || len(u.files()) > 0 {
 		t.Fatalf("%q, %v, files %v", d.Summary, d.Err, u.files())

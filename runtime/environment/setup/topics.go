@@ -60,7 +60,7 @@ func Topics() []Topic {
 		{TopicDomain, "Domain", "a name such as shop.example.org, for HTTPS on one server"},
 		{TopicBackup, "Backups", "sftp://USER@HOST/DIR, s3://HOST/BUCKET or /DIR, for the backups of one server"},
 		{TopicAllow, "Open to", "the addresses and networks that reach SSH and the published ports"},
-		{TopicExpires, "Ends after", "when the machines are removed, from the first push on: 8h, 14d or never"},
+		{TopicExpires, "Ends after", "when the machines are removed, from the first deployment on: 8h, 14d or never"},
 		{TopicManager, "Manager", "where the manager runs: local, or ssh://USER@HOST for a host that stays on"},
 		{TopicBudget, "Budget", "the most that the machines may cost in a month; a plan above it is refused"},
 		{TopicProtected, "Protected", "yes: commands that stop or remove the environment need its name"},

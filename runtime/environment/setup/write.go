@@ -187,7 +187,7 @@ func (a Application) targetText(d Draft, secrets map[string]string) string {
 // environmentText returns the content of the environment's file.
 func (a Application) environmentText(d Draft, targetName string) string {
 	t := &propertiesBuilder{lang: a.Language}
-	t.comment("Deploy with: roboconf push -e %s", d.Value(TopicName))
+	t.comment("Deploy with: roboconf deploy %s", d.Value(TopicName))
 	t.comment("The machines come from %s.", config.Path(config.Targets, targetName))
 	t.set(config.KeyTarget, targetName)
 	t.comment("If a release fails, the manager rolls back to the last good one.")

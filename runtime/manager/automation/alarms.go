@@ -205,7 +205,7 @@ func (x *Engine) resetChannels() {
 
 // failureAlarm returns the text of the alarm about a failed delivery.
 func (o *outbox) failureAlarm() i18n.Text {
-	return i18n.Textf("an alarm was not delivered: %s", o.failure)
+	return i18n.Textf("an alert was not delivered: %s", o.failure)
 }
 
 // activeAlarms returns the alarms about probes, commands and deliveries whose cause still exists.

@@ -172,10 +172,11 @@ func (r *Run) Abort() error {
 	case !r.Open():
 		return i18n.Errorf("abort the rollout of %s: no rollout is in progress", r.App)
 	case r.IsRollback():
-		return i18n.Errorf("abort the rollout of %s: it is already the way back; pause it, or push other files", r.App)
+		return i18n.Errorf("abort the rollout of %s: it is already a rollback; pause it, or deploy other files", r.App)
 	case r.status.NoReturn != "":
 		return i18n.Errorf(
-			"abort the rollout of %s: it is past its point of no return: %s; let it finish, or push a corrected release",
+			"abort the rollout of %s: it is past its point of no return: %s; let it finish, or deploy a "+
+				"corrected release",
 			r.App, r.status.NoReturnText)
 	}
 

@@ -23,7 +23,7 @@ func (r *Run) HoldsRule(shrinks bool, repairPath string) i18n.Text {
 		// Without an order, no single rule is held back.
 	case !r.Open():
 		if r.Now.Sub(r.status.Ended) < rollbackTimeout {
-			return "the rollout was aborted, and its way back has not begun"
+			return "the rollout was aborted, and its rollback has not started"
 		}
 	case shrinks:
 		return "a rollout is in progress"

@@ -224,7 +224,8 @@ func (i *inspection) describeManagerDowntime(ctx context.Context) {
 		i.notes = append(i.notes, warnForeignAddress(ctx, address)...)
 		if !i.EndOf(p).IsZero() {
 			i.notes = append(i.notes,
-				"if the manager is off at the end, machines go on and cost; with connect = ssh they end by themselves")
+				"if the manager is off when they expire, machines keep running and are billed; with connect = ssh "+
+					"they stop automatically")
 		}
 		return
 	}

@@ -109,8 +109,8 @@ func Read(keys map[string]string) (s Settings, err error) {
 	for _, item := range targetkeys.Items(keys[targetkeys.Domain]) {
 		name := strings.TrimSuffix(strings.ToLower(item), ".")
 		if !domainName.MatchString(name) {
-			return s, i18n.Errorf("domain: %q is no name such as shop.example.org; write it in ASCII, "+
-				"without https://, port or *", item)
+			return s, i18n.Errorf("domain: %q is not a name such as shop.example.org; write it in ASCII, without "+
+				"https://, port or *", item)
 		} else if !slices.Contains(s.Names, name) {
 			s.Names = append(s.Names, name)
 		}
@@ -119,12 +119,13 @@ func Read(keys map[string]string) (s Settings, err error) {
 	for _, item := range targetkeys.Items(keys[targetkeys.Publish]) {
 		p, err := model.ParsePublishedPort(item)
 		if err != nil || strings.Contains(item, ":") {
-			return s, i18n.Errorf("publish: %q is no port such as 1883 or 5353/udp", item)
+			return s, i18n.Errorf("publish: %q is not a port such as 1883 or 5353/udp", item)
 		}
 
 		isProxyPort := p.Machine == HTTPPort || p.Machine == HTTPSPort
 		if p.Protocol == "tcp" && isProxyPort {
-			return s, i18n.Errorf("publish: port %s belongs to the proxy; the key web says what gets its visitors",
+			return s, i18n.Errorf("publish: port %s belongs to the proxy; use the key web to choose what "+
+				"receives its traffic",
 				item)
 		}
 
@@ -138,7 +139,7 @@ func Read(keys map[string]string) (s Settings, err error) {
 		}
 
 		if !network.IsValid() {
-			return s, i18n.Errorf("trusted-proxies: %q is no address or network such as 203.0.113.0/24", item)
+			return s, i18n.Errorf("trusted-proxies: %q is not an address or network such as 203.0.113.0/24", item)
 		}
 
 		s.Trusted = append(s.Trusted, network)
@@ -159,9 +160,9 @@ func (s Settings) checkTLS() error {
 	case (s.Certificate == "") != (s.Key == ""), s.Certificate != "" && s.Names == nil:
 		return i18n.Errorf("your own certificate needs all of domain, tls.certificate and tls.key")
 	case !strings.HasPrefix(s.Directory, "https://") || !plainWord.MatchString(s.Directory):
-		return i18n.Errorf("tls.acme: %q is no address such as https://ca.example.org/directory", s.Directory)
+		return i18n.Errorf("tls.acme: %q is not an address such as https://ca.example.org/directory", s.Directory)
 	case !plainWord.MatchString(s.Email):
-		return i18n.Errorf("tls.email: %q is no plain address such as ops@example.org", s.Email)
+		return i18n.Errorf("tls.email: %q is not a plain address such as ops@example.org", s.Email)
 	}
 
 	return nil

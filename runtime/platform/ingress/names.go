@@ -94,7 +94,7 @@ func compareAddresses(name, server string, nameAddrs, serverAddrs []netip.Addr) 
 
 	switch {
 	case len(nameAddrs) == 0:
-		return i18n.Textf("%s has no address: add a DNS record that leads to the server, %s", name, server), true
+		return i18n.Textf("%s has no address: add a DNS record that points to the server, %s", name, server), true
 	case len(others) == 0:
 		return "", false
 	case len(others) < len(nameAddrs) || slices.ContainsFunc(others, mayBeNAT):
@@ -102,6 +102,6 @@ func compareAddresses(name, server string, nameAddrs, serverAddrs []netip.Addr) 
 			name, others[0].String()), false
 	}
 
-	return i18n.Textf("%s leads to %s, not to the server, %s: change its DNS record, or name a proxy in front of the "+
-		"server in trusted-proxies", name, others[0].String(), server), true
+	return i18n.Textf("%s points to %s, not to the server, %s: change its DNS record, or name a proxy in front of "+
+		"the server in trusted-proxies", name, others[0].String(), server), true
 }

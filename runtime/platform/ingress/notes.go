@@ -116,19 +116,19 @@ func debugNotes(component, environment string, built []string, configured map[st
 	}
 
 	if found := template.DebugSettings(env, nil); found != nil {
-		lines = append(lines, planline.Warningf("%s runs with %s, as for development: visitors may see its code and "+
+		lines = append(lines, planline.Warningf("%s runs with %s, as for development: users may see its code and "+
 			"secrets, or get a debugger; change that for %s with roboconf config set",
 			component, strings.Join(found, ", "), environment))
 	}
 
 	if slices.Contains(built, template.DjangoDebugLine) {
-		lines = append(lines, planline.Warningf("%s has DEBUG = True in settings.py, so its error pages show visitors "+
+		lines = append(lines, planline.Warningf("%s has DEBUG = True in settings.py, so its error pages show users "+
 			"its code and settings", component))
 	}
 
 	if slices.Contains(built, template.FlaskDebugFlag) {
-		lines = append(lines, planline.Warningf("%s runs flask --debug, which gives visitors a debugger; "+
-			"remove that flag from its command", component))
+		lines = append(lines, planline.Warningf("%s runs flask --debug, which exposes a debugger to users; remove "+
+			"that flag from its command", component))
 	}
 
 	return lines

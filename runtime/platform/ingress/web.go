@@ -126,8 +126,8 @@ func (s Settings) chooseWeb(t *template.Template, machines []machine) (candidate
 		lines = append(lines, fmt.Sprintf("web = %s:%d", c.Name, c.port.Machine))
 	}
 
-	return candidate{}, i18n.Errorf("it is not clear what gets the visitors; write one of these lines into the "+
-		"environment: %s", strings.Join(append(lines, "web = "+noWeb), ", "))
+	return candidate{}, i18n.Errorf("it is not clear which service receives the web traffic; write one of these "+
+		"lines into the environment: %s", strings.Join(append(lines, "web = "+noWeb), ", "))
 }
 
 // namedCandidates returns the candidates for a value of the form MACHINE, PORT or MACHINE:PORT. A component may stand

@@ -172,11 +172,12 @@ func (b Bill) Until(left time.Duration) i18n.Text {
 	case b.Date == "" || (b.Unknown > 0 && b.Month == 0):
 		return "costs are unknown"
 	case b.Unknown > 0 && left > 0:
-		return i18n.Textf("costs more than %v %v an hour, %v a month, %v until its end", hour, b.Currency, month, rest)
+		return i18n.Textf("costs more than %v %v an hour, %v a month, %v until it expires",
+			hour, b.Currency, month, rest)
 	case b.Unknown > 0:
 		return i18n.Textf("costs more than %v %v an hour, %v a month", hour, b.Currency, month)
 	case left > 0:
-		return i18n.Textf("costs %v %v an hour, %v a month, %v until its end", hour, b.Currency, month, rest)
+		return i18n.Textf("costs %v %v an hour, %v a month, %v until it expires", hour, b.Currency, month, rest)
 	}
 
 	return i18n.Textf("costs %v %v an hour, %v a month", hour, b.Currency, month)

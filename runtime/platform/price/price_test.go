@@ -26,12 +26,12 @@ func TestBill(t *testing.T) {
 		{"", "costs are unknown\nwithout a price: 2 × machine t3.small; 2 × volume gp3, 20 GB; 2 × address"},
 		{
 			"date = 2026-12-01\ncurrency = EUR\nmachine.t3.small = 1\neu-west-1.machine.t3.small = 0.02\nvolume.gp3 = 0.1\naddress = 0.005",
-			"costs 0.055 EUR an hour, 40.50 a month, 0.44 until its end\n" +
+			"costs 0.055 EUR an hour, 40.50 a month, 0.44 until it expires\n" +
 				"prices of 2026-12-01: 2 × machine t3.small; 2 × volume gp3, 20 GB; 2 × address",
 		},
 		{
 			"date = 2026-12-01\ncurrency = EUR\neu-west-2.machine.t3.small = 0.02\nvolume = 0.1",
-			"costs more than 0.005 EUR an hour, 4.00 a month, 0.044 until its end\n" +
+			"costs more than 0.005 EUR an hour, 4.00 a month, 0.044 until it expires\n" +
 				"prices of 2026-12-01: 2 × volume gp3, 20 GB\nwithout a price: 2 × machine t3.small; 2 × address",
 		},
 	} {

@@ -37,7 +37,7 @@ func (p *Provider) warnWithoutSudo(ctx context.Context, q platform.Placement, re
 		return nil
 	}
 
-	return []i18n.Text{i18n.Textf("warning: these machines were created without sudo, and stay without it: %s; "+
-		"to use sudo, remove all machines with %s, then push again", strings.Join(paths, ", "),
+	return []i18n.Text{i18n.Textf("warning: these machines were created without sudo, and stay without it: %s; to "+
+		"use sudo, remove all machines with %s, then deploy again", strings.Join(paths, ", "),
 		shellword.Join("roboconf", "destroy", q.App, "-e", p.deployment.Origin.Environment))}
 }

@@ -39,7 +39,7 @@ func waitForDevice(ctx context.Context, names []string, timeout time.Duration) (
 
 		if waited >= max(timeout, fallbackDelay) {
 			return "", i18n.Errorf("the machine has no device %s; see in its cloud that the volume is attached, "+
-				"then push again", strings.Join(names, " or "))
+				"then deploy again", strings.Join(names, " or "))
 		}
 
 		if retry.Sleep(ctx, pollInterval) != nil {
@@ -61,7 +61,7 @@ func isBlank(exitCode int, output string) (bool, error) {
 	}
 
 	if exitCode != 0 {
-		return false, i18n.Errorf("what it holds is not known: blkid ends with exit code %d: %s", exitCode, output)
+		return false, i18n.Errorf("what it holds is not known: blkid exited with code %d: %s", exitCode, output)
 	}
 
 	found := map[string]string{}

@@ -32,7 +32,7 @@ type Daemon struct {
 var Success = plugin.Fail(i18n.Textf("exit %d", 0))
 
 // unknownStatus is the result of a daemon whose exit status another process has collected.
-var unknownStatus = plugin.Fail("ended with an unknown status")
+var unknownStatus = plugin.Fail("exited with an unknown status")
 
 // Watch starts watching the daemon with an ID, which may have exited already. The caller must call Release.
 func Watch(id ID) *Daemon {

@@ -90,7 +90,8 @@ func (d Direct) explainStartError(err error) error {
 	case errors.Is(err, syscall.ENOENT):
 		return i18n.Errorf("run %s: the image lacks its interpreter or its dynamic loader", d.Path)
 	case errors.Is(err, syscall.ENOEXEC):
-		return i18n.Errorf("run %s: it is for another processor, or a script without #! in its first line", d.Path)
+		return i18n.Errorf("run %s: it is built for another CPU architecture, or is a script without #! in "+
+			"its first line", d.Path)
 	}
 
 	return i18n.Errorf("run %s: %w", d.Path, err)

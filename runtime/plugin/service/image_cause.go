@@ -42,7 +42,8 @@ func problemWithoutFix(err error) i18n.Text {
 }
 
 // notAServerAdvice is the fix for a program that was mistaken for a server.
-const notAServerAdvice i18n.Text = "if it is no server, remove web and ports from its recipe, or name it worker: in a Procfile"
+const notAServerAdvice i18n.Text = "if it is not a server, remove web and ports from its recipe, or name it " +
+	"worker: in a Procfile"
 
 // findCause searches the output of the program after an offset for the reason of a failure.
 func (svc *service) findCause(offset int64) cause.Finding {
@@ -61,9 +62,9 @@ func (svc *service) explainExit(r plugin.Result) plugin.Result {
 	case cause.Nothing:
 		return r
 	case cause.LastLine:
-		r = r.Because(i18n.Textf("ended with exit %d after printing: %s", r.ExitCode, f.Text))
+		r = r.Because(i18n.Textf("exited with code %d after printing: %s", r.ExitCode, f.Text))
 	default:
-		r = r.Because(i18n.Textf("ended with %s (exit %d)", f.Text, r.ExitCode))
+		r = r.Because(i18n.Textf("exited with %s (code %d)", f.Text, r.ExitCode))
 	}
 
 	if r.Cause.File == "" {
@@ -80,11 +81,11 @@ func (svc *service) explainExit(r plugin.Result) plugin.Result {
 // explainEarlyExit explains the exit code 0 of a program that has never listened on any port. background means that it
 // left processes behind. final means that another start would have the same result.
 func (svc *service) explainEarlyExit(r plugin.Result, background bool) (_ plugin.Result, final bool) {
-	r = r.Because("ended with exit code 0 and never listened on a port")
+	r = r.Because("exited with code 0 and never listened on a port")
 	r.Cause.Output = ""
 	switch f := svc.findCause(0); {
 	case background:
-		r = r.Because("ended with exit code 0 and left processes behind; let it stay in the foreground")
+		r = r.Because("exited with code 0 and left processes behind; run it in the foreground")
 	case f.Kind >= cause.Logged: // such as a database that does not answer yet
 		r = r.Because(i18n.Textf("%s, after %s", r.Reason(), f.Text))
 		r.Cause.Output = f.Text

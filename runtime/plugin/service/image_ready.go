@@ -121,7 +121,7 @@ func (r *readiness) evaluate(o observation) (agent.ServiceState, error) {
 	case p.Health != nil && r.lastErr != nil:
 		return 0, r.healthError()
 	case p.Health != nil:
-		return 0, i18n.Errorf("its first health check is not due")
+		return 0, i18n.Errorf("its first health check has not run yet")
 	case len(p.Ports) > 0 && !o.reachable && r.wasReady:
 		return r.gap.markClosed(o.age, o.outputSize, i18n.FromError(r.portError(o)))
 	case len(p.Ports) > 0 && !o.reachable:

@@ -77,7 +77,7 @@ func (c *pageCheck) classifyResponse(resp response) (problem i18n.Text, gracePer
 	case resp.kind == timedOut:
 		return i18n.Textf("it does not answer %s within %v", request, pageTimeout), 0
 	case resp.kind == connRefused && mustSpeakHTTP:
-		return i18n.Textf("nothing listens on port %d, which gets the visitors", c.page.Port), c.timeout
+		return i18n.Textf("nothing listens on port %d, which receives the web traffic", c.page.Port), c.timeout
 	case resp.kind == connClosed && mustSpeakHTTP:
 		return i18n.Textf("it closes the connection of %s without an answer", request), 2 * errorTimeout
 	case isUnavailable(resp.status): // it may be a proxy whose backend is still starting

@@ -165,7 +165,7 @@ func (svc *service) awaitReadyAfterReload(ctx context.Context, c *plugin.Call, r
 	if !svc.daemon.Alive() {
 		<-svc.daemon.Done()
 		r := svc.exitResult()
-		r = r.Because(i18n.Textf("the service ended after reload = %s: %s", reloadAction, r.Reason()))
+		r = r.Because(i18n.Textf("the service exited after reload = %s: %s", reloadAction, r.Reason()))
 		return r
 	}
 

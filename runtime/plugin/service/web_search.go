@@ -292,7 +292,7 @@ func (s *webSearch) responseError(e *endpoint) (overdue bool, err error) {
 	case hostRefused:
 		name, _, _ := strings.Cut(s.web.Host, ":")
 		a.problem = i18n.Textf("it answers %s with %d, because it refuses the host name %s", request, status, name)
-		a.fix = "add that name to its ALLOWED_HOSTS, or write the name that visitors use as web.host into its recipe"
+		a.fix = "add that name to its ALLOWED_HOSTS, or write its public host name as web.host into its recipe"
 		a.outputOffset = noCauseNeeded
 		return true, a
 	}

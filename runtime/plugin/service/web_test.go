@@ -146,7 +146,7 @@ func TestSearchOfTheWebPort(t *testing.T) {
 			want:    "0s: it no longer listens on " + web,
 		},
 
-		"a silent worker": {want: "20s: it runs, but listens on no port; if it is no server, remove web and ports"},
+		"a silent worker": {want: "20s: it runs, but listens on no port; if it is not a server, remove web and ports"},
 		"a worker that talks": {
 			behaviour: behaviour{silent: never},
 			want:      "45s: it runs, but listens on no port",

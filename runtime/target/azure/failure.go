@@ -195,7 +195,7 @@ func classifyResponseError(e *target.Error, answer *azcore.ResponseError) {
 		e.Fix = registerAdvice
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
 		e.Class = target.Credentials
-		e.Fix = "check the account and its rights: docs/targets/azure.md"
+		e.Fix = "check the account and its permissions: docs/targets/azure.md"
 	case status == http.StatusTooManyRequests:
 		e.Class = target.Throttled
 		e.Retry = true

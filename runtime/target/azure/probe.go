@@ -93,7 +93,7 @@ func (s settings) checkCompatible(z size, i imageFacts) error {
 	}
 	switch {
 	case z.processor != "" && i.processor != "" && z.processor != i.processor:
-		return unfit("%s has the processor %s, and %s is for %s", s.size, z.processor, keyImage, i.processor)
+		return unfit("%s has the architecture %s, and %s is for %s", s.size, z.processor, keyImage, i.processor)
 	case z.generations != "" && !strings.Contains(z.generations, i.generation):
 		return unfit("%s boots images of the generation %s, and %s is of %s", s.size, z.generations, keyImage,
 			i.generation)

@@ -18,7 +18,7 @@ func TestProbeSeesRefusals(t *testing.T) {
 	const gen2, kind = "Debian:debian-12:12-gen2:latest", "azure.volume-type.a"
 	own := azuretest.ID("shops", azuretest.Image, "own")
 	for reason, more := range map[string][]string{
-		"Standard_B2pls_v2 has the processor arm64": {keySize, "Standard_B2pls_v2", keyImage, gen2},
+		"Standard_B2pls_v2 has the architecture arm64": {keySize, "Standard_B2pls_v2", keyImage, gen2},
 		"boots images of the generation V2":         {keySize, "Standard_D2s_v6"},
 		"needs a purchase plan":                     {keyImage, "vendor:appliance:paid:latest"},
 		"is 20, and the image needs 30 GB":          {keySystemSize, "20"},

@@ -94,7 +94,7 @@ func TestProposeWithWrongAnswers(t *testing.T) {
 		{target.TopicRegion, "europe", "no such location: europe", 3},
 		{target.TopicSize, "Standard_B1ms", "not available in westeurope for this subscription", 6},
 		{target.TopicImage, "debian", "neither an id nor publisher:offer:sku:version", 0},
-		{target.TopicImage, "Debian:debian-12:12-arm64:latest", "has the processor amd64", 0},
+		{target.TopicImage, "Debian:debian-12:12-arm64:latest", "has the architecture amd64", 0},
 	} {
 		p, err := handler(t, azuretest.New()).Propose(t.Context(), target.Answers{c.topic: c.answer})
 		last := p.Questions[len(p.Questions)-1]

@@ -49,8 +49,8 @@ type errorKind struct {
 
 const (
 	keysAdvice   = "check " + keyAccess + " and " + keySecret + ", or " + keyProfile
-	rightsAdvice = "the account needs more rights, see docs/targets/ec2.md"
-	quotaAdvice  = "end other machines, or ask Amazon for a higher quota (Service Quotas)"
+	rightsAdvice = "the account needs more permissions, see docs/targets/ec2.md"
+	quotaAdvice  = "terminate other machines, or ask Amazon for a higher quota (Service Quotas)"
 	subnetAdvice = "set ec2.subnet, or run: aws ec2 create-default-vpc --region %s"
 )
 
@@ -178,7 +178,8 @@ func (c *session) classifyError(err error) error {
 		said, _, _ := strings.Cut(api.ErrorMessage(), " Encoded authorization failure message:")
 
 		if op := (*smithy.OperationError)(nil); e.Code == unauthorized && errors.As(err, &op) {
-			e.Fix = i18n.Textf("the account needs more rights for ec2:%s, see docs/targets/ec2.md", op.OperationName)
+			e.Fix = i18n.Textf("the account needs more permissions for ec2:%s, see docs/targets/ec2.md",
+				op.OperationName)
 		}
 
 		e.Err = rewordedError{i18n.Textf("%s (%s)", said, e.Code), err}

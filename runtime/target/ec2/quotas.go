@@ -58,11 +58,11 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 	}
 
 	names := map[string]string{
-		"true": i18n.Key("virtual processors, spot or on demand"),
-		"only": i18n.Key("virtual processors of spot machines"),
+		"true": i18n.Key("vCPUs, spot or on demand"),
+		"only": i18n.Key("vCPUs of spot machines"),
 	}
 
-	u := target.Usage{Name: cmp.Or(names[c.spot], i18n.Key("virtual processors")), Each: size.cores}
+	u := target.Usage{Name: cmp.Or(names[c.spot], i18n.Key("vCPUs")), Each: size.cores}
 	var accounts []string
 	for _, spot := range map[string][]bool{"false": {false}, "true": {false, true}, "only": {true}}[c.spot] {
 		code := quotaCodeOf(c.size, spot)

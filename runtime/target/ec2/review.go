@@ -75,7 +75,7 @@ func (c *session) reviewNetwork(ctx context.Context, r *review) (err error) {
 	way, err := c.readEgress(ctx, r.machineSubnet)
 	switch {
 	case codeOf(err) == unauthorized:
-		r.warn("the routes of the subnet %s are unknown without the right ec2:DescribeRouteTables",
+		r.warn("the routes of the subnet %s are unknown without the permission ec2:DescribeRouteTables",
 			*r.machineSubnet.SubnetId)
 	case err != nil:
 		return err

@@ -120,7 +120,7 @@ func (r *review) checkProvisioning(subject string, claim *kubeapi.PersistentVolu
 	case name == "":
 		problem = "the cluster has no default storage class"
 	case s.classes == nil:
-		r.notes.add("", i18n.Textf("not checked, for lack of rights on the cluster: whether the storage class "+
+		r.notes.add("", i18n.Textf("not checked, for lack of permissions on the cluster: whether the storage class "+
 			"%s exists, and binds volumes to one node", name))
 		return
 	case class >= 0 && s.lacksDriver(migratedDrivers[s.classes[class].Provisioner]):
@@ -188,7 +188,7 @@ func (r *review) checkBoundClaim(it *plannedObject, claim *kubeapi.PersistentVol
 		r.warn(it.subject, "the volume %s was made for the node %s, and may be bound to it", claim.Name, node)
 	case at < 0:
 		r.notes.add(it.subject,
-			"not checked, for lack of rights on the cluster: whether the kept volume is bound to one node")
+			"not checked, for lack of permissions on the cluster: whether the kept volume is bound to one node")
 	case onlyNodeOf(s.volumes[at]) != "":
 		node = onlyNodeOf(s.volumes[at])
 		isHost := func(n kubeapi.Node) bool { return n.Labels[labelHost] == node }
@@ -282,7 +282,7 @@ func (r *review) checkImage(image string, nodes []kubeapi.Node) {
 
 	if r.nodes == nil {
 		r.notes.add("",
-			i18n.Textf("not checked, for lack of rights on the cluster: whether nodes have room, and the image %s",
+			i18n.Textf("not checked, for lack of permissions on the cluster: whether nodes have room, and the image %s",
 				image))
 	} else if lacking != nil {
 		r.warn("", "the image %s is not listed on %s; whether it can be pulled shows only when a pod starts",

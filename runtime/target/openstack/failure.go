@@ -94,7 +94,7 @@ func classifyResponse(e *target.Error, err error, answer gophercloud.ErrUnexpect
 
 	case http.StatusForbidden:
 		e.Class = target.Credentials
-		e.Fix = "ask for the right to do it"
+		e.Fix = "ask for permission to do it"
 		if strings.Contains(text, "exceeded") {
 			e.Class = target.Quota
 			e.Fix = quotaAdvice

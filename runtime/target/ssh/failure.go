@@ -40,7 +40,7 @@ func classifyError(op i18n.Text, s target.Spec, err error) error {
 		e.Fix = "add a host to " + keyHosts + ", or undeploy what uses one"
 	case errors.Is(err, errNoData):
 		e.Class = target.Conflict
-		e.Fix = "roboconf push asks whether it may start without them"
+		e.Fix = "roboconf deploy asks whether it may start without them"
 	case errors.Is(err, errBusy):
 		e.Class = target.Conflict
 		e.Retry = true

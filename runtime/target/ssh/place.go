@@ -262,9 +262,9 @@ func (p Placement) otherDeployments(answers map[string]hostAnswer, short bool) (
 		switch began := st.Origin.Began; {
 		case !st.leased || st.lost || st.expired || st.App != p.App || st.Origin.Environment != at:
 		case st.Domain != p.Domain && short:
-			line = i18n.Textf("%s in %s is managed from another folder or account, on %s: push from there; "+
-				"or take it over with roboconf manage backup there and roboconf manage restore here; "+
-				"or, if that manager is lost, end its machines with %s and push again, which keeps the volumes",
+			line = i18n.Textf("%s in %s is managed from another folder or account, on %s: deploy from there; or "+
+				"take it over with roboconf manage backup there and roboconf manage restore here; or, if that "+
+				"manager is lost, end its machines with %s and deploy again, which keeps the volumes",
 				p.App, at, cmp.Or(st.Origin.Manager, "?"),
 				shellword.Join("roboconf", "clean", "-e", at, "--lost", st.Domain))
 		case st.Domain == p.Domain && !began.IsZero() && !began.Equal(p.origin.Began) && p.Machines[st.Scope] != nil:

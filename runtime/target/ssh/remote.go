@@ -311,7 +311,7 @@ func forEachHost[T any](hosts []host, do func(host) T) []T {
 }
 
 // errNoProgram means that there is no agent for the CPU architecture of a host.
-var errNoProgram = i18n.Errorf("there is no agent for its processor")
+var errNoProgram = i18n.Errorf("there is no agent for its CPU architecture")
 
 // loadAgent returns the agent executable for a CPU architecture, with its digest.
 func (h *Handler) loadAgent(ctx context.Context, s settings, processor string) (agentProgram, error) {

@@ -44,7 +44,7 @@ func TestWaitingAndAddress(t *testing.T) {
 		return shown(p, theme.Plain().WithLanguage(diag.French))
 	}
 
-	const want = "en attente de cloud-init : /vm 2m5s la console de /vm se termine par : | Address: none " +
+	const want = "en attente de cloud-init : /vm 2m5s dernière sortie de la console de /vm : | Address: none " +
 		"1 machine est en marche et facturée : /vm"
 
 	silent := api.Progress{
@@ -85,7 +85,7 @@ func TestEffectsComeFirst(t *testing.T) {
 	dest := live.Destination{Steps: steps, Rehearsal: present.Rehearsal(r), Faults: present.Faults(r)}
 	p.Update(Opened{Planned: true, Destination: dest})
 
-	const first = "stops for about 5s: /a/b ! step 1 may lose the data of /c for good takes about 25s"
+	const first = "stops for about 5s: /a/b ! step 1 may permanently delete the data of /c takes about 25s"
 	text := shown(p, theme.Plain())
 	if at := strings.Index(text, first); at < 0 ||
 		at > strings.Index(text, "costs") || strings.Contains(text, "killed") {

@@ -71,7 +71,7 @@ release     finished  -      -      -
 
 // Each kind of trouble is shown once, on a small screen, and the headline does not call it healthy.
 func TestServicesShowTrouble(t *testing.T) {
-	const cause = "ended with ModuleNotFoundError: No module named 'yaml' (exit 1); add it to the file requirements.txt"
+	const cause = "exited with ModuleNotFoundError: No module named 'yaml' (code 1); add it to the file requirements.txt"
 	fail := func(i *api.Instance, retrying bool) {
 		i.State = lifecycle.Unresolved
 		i.Failure = &api.Failure{Reason: cause, ExitCode: 1, Retrying: retrying}
@@ -95,7 +95,7 @@ func TestServicesShowTrouble(t *testing.T) {
 			fail(&st.Instances[webIndex], true)
 			fail(&st.Instances[postgresqlIndex], true)
 			st.Instances[webIndex].Crashes = 6
-		}, []string{": unhealthy", "web restarting 0/1 - 6", "web, postgresql: ended with", "ModuleNotFoundError"}},
+		}, []string{": unhealthy", "web restarting 0/1 - 6", "web, postgresql: exited with", "ModuleNotFoundError"}},
 
 		"failed rollout": {func(st *api.Status) {
 			fail(&st.Instances[webIndex], false)

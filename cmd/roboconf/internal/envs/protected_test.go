@@ -22,7 +22,7 @@ func TestEnvAddOffersProtection(t *testing.T) {
 	}{
 		"declined":  {"\n", "It is not protected", false},
 		"accepted":  {row + "yes\n\n", "It is protected", true},
-		"in French": {row + "oui\n\n", "It has no end", true},
+		"in French": {row + "oui\n\n", "It never expires", true},
 		"corrected": {row + "perhaps\nno\n\n", `write yes or no, not "perhaps"`, false},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -409,9 +409,9 @@ func TestProgramThatReloadsItselfWithoutJob(t *testing.T) {
 	l.changed <- struct{}{}
 	l.Built(routes)
 	l.write("urls.py", "1")
-	l.want("saved urls.py: left to the reloader of web", "")
+	l.want("saved urls.py: left to the auto-reloader of web", "")
 	l.write("migrations/1.py", "1")
-	l.want("saved migrations/1.py: left to the reloader of web; "+
+	l.want("saved migrations/1.py: left to the auto-reloader of web; "+
 		"no job runs migrations, so use roboconf exec web -- python manage.py migrate", "")
 	l.write("mounted/app.ini", "1")
 	l.want("saved mounted/app.ini: mounted in web in 0.00 s; "+

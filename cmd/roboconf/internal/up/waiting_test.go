@@ -34,7 +34,7 @@ func TestWaitingInALog(t *testing.T) {
 	}
 
 	text := out.String()
-	const trouble = "/a, /b: nothing arrives\nthe console of /a, /b ends with:\n  | try 120\n" +
+	const trouble = "/a, /b: nothing arrives\nlast console output of /a, /b:\n  | try 120\n" +
 		"2 machines run and cost money: /a, /b; to end that, run roboconf destroy -e staging\n"
 	if !strings.HasPrefix(text, "waiting for its agent: /a 2s, /b 2s\n") || !strings.Contains(text, trouble) ||
 		strings.Count(text, "\n") != 24 {

@@ -92,17 +92,17 @@ func TestUpTellsReasonsOnce(t *testing.T) {
 	newWriter(cli.Streams{Out: &out, Err: &out}, appdir.Selector{}, "text").printNotStarted(api.Status{
 		Instances: []api.Instance{
 			{Path: "/api", State: lifecycle.Unresolved, Waits: []i18n.Text{
-				"/api waits for Db", "  /db could give Db, but it is stopped",
-				"    /db is stopped: it starts on request",
-				"/api waits for Mail", "  no instance can give Mail",
+				"/api waits for Db", "  /db could provide Db, but it is stopped",
+				"    /db is stopped: it only starts when you start it",
+				"/api waits for Mail", "  no instance can provide Mail",
 			}},
 			{Path: "/db", State: lifecycle.DeployedStopped, Problem: "start: exit code 1"},
 			{Path: "/web", State: lifecycle.DeployedStarted},
 		},
 	})
 
-	const want = "/api is unresolved\n  /api waits for Db\n    /db could give Db, but it is stopped\n  /api waits for Mail\n" +
-		"    no instance can give Mail\n/db is stopped: start: exit code 1\n"
+	const want = "/api is unresolved\n  /api waits for Db\n    /db could provide Db, but it is stopped\n  /api waits for Mail\n" +
+		"    no instance can provide Mail\n/db is stopped: start: exit code 1\n"
 	if out.String() != want {
 		t.Errorf("%s\nwant\n%s", out.String(), want)
 	}
@@ -113,7 +113,7 @@ func TestUpEndsWithTheCause(t *testing.T) {
 	newWriter(cli.Streams{Out: &out, Err: &out}, appdir.Selector{}, "text").printNotStarted(api.Status{
 		Instances: []api.Instance{
 			{
-				Path: "/api", State: lifecycle.DeployedStopped, Problem: "start: ended with KeyError (exit 1)",
+				Path: "/api", State: lifecycle.DeployedStopped, Problem: "start: exited with KeyError (code 1)",
 				Cause: lifecycle.Cause{Output: "KeyError"}, Output: []string{"KeyError", "bye"},
 				Waits: []i18n.Text{"it has failed"},
 			},
@@ -121,7 +121,7 @@ func TestUpEndsWithTheCause(t *testing.T) {
 		},
 	})
 
-	const want = "  bye\n/front is unresolved\n/api is stopped: start: ended with KeyError (exit 1)\n"
+	const want = "  bye\n/front is unresolved\n/api is stopped: start: exited with KeyError (code 1)\n"
 	if !strings.HasSuffix(out.String(), want) {
 		t.Errorf("%s\nwant\n%s", out.String(), want)
 	}

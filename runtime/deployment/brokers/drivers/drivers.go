@@ -39,7 +39,8 @@ func (embedded) Start(_ context.Context, s brokers.Spec) (*brokers.Process, erro
 
 	listener, err := net.Listen("tcp", cmp.Or(s.Address, netip.AddrPortFrom(s.Here, 0).String()))
 	if err != nil {
-		const advice i18n.Text = "machines know this address: try again when it is free, or end what has it"
+		const advice i18n.Text = "machines know this address: try again when it is free, or stop the program " +
+			"that uses it"
 		return nil, errors.Join(i18n.Errorf("start the broker: %w; %s", err, advice), b.Close())
 	}
 

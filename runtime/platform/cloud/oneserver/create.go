@@ -150,8 +150,8 @@ func (c *session) awaitLogin(ctx context.Context, label hostKeyLabel) error {
 		return c.explainLockout(err)
 	}
 
-	return i18n.Errorf("%w; the server %s exists: check allow and the image in its target, "+
-		"then push again or destroy it%s", err, c.machine.ID, c.consoleTail(ctx))
+	return i18n.Errorf("%w; the server %s exists: check allow and the image in its target, then deploy again or "+
+		"destroy it%s", err, c.machine.ID, c.consoleTail(ctx))
 }
 
 // consoleTail returns the last lines of the server's console, each preceded by a line break.

@@ -226,7 +226,7 @@ func (s Server) Remove(ctx context.Context, volume bool, progress func(i18n.Text
 
 		kept, err := c.leftovers(ctx)
 		for _, l := range kept {
-			progress(i18n.Textf("the %s %s is kept for the next push; destroy --volumes removes it",
+			progress(i18n.Textf("the %s %s is kept for the next deployment; destroy --volumes removes it",
 				i18n.FromKey(l.Kind), l.ID))
 		}
 

@@ -122,7 +122,8 @@ func (r *review) describeNew(ctx context.Context) error {
 	}
 
 	if !r.hasVolume() {
-		r.addLine(planline.Warningf("this cloud has no volumes: the data are on the disk of the server, and end with it"))
+		r.addLine(planline.Warningf("this cloud has no volumes: the data is on the disk of the server, and is " +
+			"deleted with it"))
 		return nil
 	}
 
@@ -147,7 +148,7 @@ func (r *review) describeExisting(ctx context.Context) {
 	case r.machine.Phase == target.Stopped:
 		r.addLine(planline.Preparationf("start the server %s", r.machine.ID))
 	case label.appliedSettings != r.settingsDigest():
-		r.addLine(planline.Preparationf("update the firewall and the end of the server"))
+		r.addLine(planline.Preparationf("update the firewall and the expiry time of the server"))
 		return // the differences would include the ones that this step fixes
 	}
 

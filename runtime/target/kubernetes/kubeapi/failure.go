@@ -109,7 +109,7 @@ func (c *Client) responseError(r request, answer *http.Response) error {
 		e.Code = string(Unauthorized)
 		e.Retry = true
 		e.Err = i18n.Errorf("the token of the manager's service account has expired or is not valid")
-		e.Fix = "if that lasts, push again and delete the pod of the manager"
+		e.Fix = "if that lasts, deploy again and delete the pod of the manager"
 
 	case code == http.StatusUnauthorized:
 		e.Class = target.Credentials

@@ -52,7 +52,7 @@ func (c *Client) PodOf(ctx context.Context, set *StatefulSet) (pod *Pod, waiting
 	case !found:
 		return nil, newObstacle("waiting for its pod", c.lastWarning(ctx, set.UID)), nil
 	case pod.Runs() && !pod.OwnedBy(set):
-		return pod, Obstacle{Text: i18n.Textf("waiting for an earlier pod %s to end", pod.Name)}, nil
+		return pod, Obstacle{Text: i18n.Textf("waiting for an earlier pod %s to terminate", pod.Name)}, nil
 	case pod.Runs():
 		return pod, Obstacle{}, nil
 	}
@@ -73,7 +73,7 @@ func (p *Pod) Obstacle() Obstacle {
 			"is off for good, an administrator "+
 			"frees its pods with: kubectl taint node %[1]s node.kubernetes.io/out-of-service=:NoExecute", node)}
 	case p.Deleted():
-		return Obstacle{Text: i18n.Textf("waiting for the pod %s to end", p.Name)}
+		return Obstacle{Text: i18n.Textf("waiting for the pod %s to terminate", p.Name)}
 	case p.Ended():
 		return newObstacle("waiting for a new pod", p.Status.Message)
 	case node == "":

@@ -23,7 +23,7 @@ func testPlan(s *sandbox) {
 	s.assertEqual(r.Blockers, "[]")
 	s.assertContains(r.Notes, "StatefulSet "+nameOf(front)+", "+nameOf(back), "PersistentVolumeClaim lamp-back-data-",
 		"port-forward service/"+nameOf(front)+" 8080",
-		"not checked, for lack of rights on the cluster: whether the storage")
+		"not checked, for lack of permissions on the cluster: whether the storage")
 	s.assertEqual(s.review(front, back), fmt.Sprint(r))
 	s.assertEqual(s.objectKinds(), "[]")
 

@@ -43,7 +43,7 @@ func (p *Pod) Install(ctx context.Context, progress func(i18n.Text)) error {
 		return nil
 	}
 
-	progress("replacing the pod of the manager, because its settings have changed; machines go on")
+	progress("replacing the pod of the manager, because its settings have changed; machines keep running")
 
 	err = p.waitUntilClear(ctx, p.limits().Creating, progress, func(
 		ctx context.Context,
@@ -55,7 +55,7 @@ func (p *Pod) Install(ctx context.Context, progress func(i18n.Text)) error {
 		return nil
 	}
 
-	progress("restoring the former pod of the manager")
+	progress("restoring the previous pod of the manager")
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rescheduleTimeout) // even after Ctrl-C
 	defer cancel()
 
@@ -186,7 +186,8 @@ func (p *Pod) Remove(ctx context.Context, keepFiles bool, progress func(i18n.Tex
 
 	objects := []kubeapi.Object{&kubeapi.StatefulSet{}, &kubeapi.Pod{}}
 	if keepFiles && claim.Spec.VolumeName != "" {
-		progress(i18n.Textf("the volume %s keeps its secrets for the next push; a further destroy --volumes deletes them",
+		progress(i18n.Textf("the volume %s keeps its secrets for the next deployment; a further destroy --volumes "+
+			"deletes them",
 			p.objectName()))
 	} else {
 		objects = append(objects, &claim)

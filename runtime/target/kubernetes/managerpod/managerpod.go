@@ -93,7 +93,7 @@ func (p *Pod) findObstacle(ctx context.Context) (reason kubeapi.Obstacle, perman
 	}
 
 	if reason.Image != "" {
-		reason.Text = i18n.Textf("%s; check kubernetes.manager.image or engine.image, then push again", reason.Text)
+		reason.Text = i18n.Textf("%s; check kubernetes.manager.image or engine.image, then deploy again", reason.Text)
 	}
 
 	return reason, false, err
