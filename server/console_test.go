@@ -113,7 +113,7 @@ func TestConsoleRollsOutAndReturns(t *testing.T) {
 		d.change("watch Server for 1h\n")
 
 		apply := d.cards("plan")[0].Acts[0]
-		if want := "roboconf push -e " + protected + " --apply " + d.plan().Digest; apply.Command != want {
+		if want := "roboconf deploy -e " + protected + " --apply " + d.plan().Digest; apply.Command != want {
 			t.Errorf("%s, want %s", apply.Command, want)
 		}
 

@@ -373,7 +373,7 @@ func (f *addForm) writeChange() {
 			return
 		}
 
-		ap.recordCommand(c.Title, slices.Concat([]string{"add"}, f.args, []string{"--site", ap.ws.Dir()})...)
+		ap.recordCommand(c.Title, slices.Concat([]string{"add"}, f.args, []string{"-C", ap.ws.Dir()})...)
 
 		if ap.runs.run == nil {
 			ap.message.Text = i18n.Textf("%s; F5 runs the application, ^K u undoes it", c.Title)

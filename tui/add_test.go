@@ -147,7 +147,7 @@ func TestEscapeAddsNothingAndUndoRemovesAll(t *testing.T) {
 	p.Type("redis\n")
 	p.Keys("enter", "enter")
 	p.See("added redis")
-	if script := p.copied("a"); !strings.Contains(script, "roboconf add redis --site ") {
+	if script := p.copied("a"); !strings.Contains(script, "roboconf add redis -C ") {
 		t.Errorf("the commands are\n%s", script)
 	}
 

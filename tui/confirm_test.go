@@ -209,7 +209,7 @@ func TestPromoteRollsBack(t *testing.T) {
 	p.Type("staging\n")
 	p.hear()
 	p.See("●10/10")
-	if script := p.copied("a"); !strings.Contains(script, "roboconf back DIR@staging") {
+	if script := p.copied("a"); !strings.Contains(script, "roboconf rollback DIR@staging") {
 		t.Errorf("the commands are\n%s", script)
 	}
 }

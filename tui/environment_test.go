@@ -95,8 +95,8 @@ func TestCommandsOfAnEnvironment(t *testing.T) {
 
 	script := p.copied("a")
 	for _, command := range []string{
-		"push --to staging DIR", "do --site DIR@staging stop /back/mysql",
-		"why DIR@staging /back/mysql", "logs --site DIR@staging /back/mysql", "down DIR@staging",
+		"deploy -e staging DIR", "do -C DIR@staging stop /back/mysql",
+		"why DIR@staging /back/mysql", "logs -C DIR@staging /back/mysql", "down DIR@staging",
 	} {
 		if !strings.Contains(script, "\nroboconf "+command+"\n") {
 			t.Errorf("%q is missing in\n%s", command, script)

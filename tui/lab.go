@@ -44,7 +44,7 @@ type Lab struct {
 // deployCommand returns the arguments of the roboconf command that deploys a folder to the lab.
 func (l Lab) deployCommand(dir string) []string {
 	if l.Environment != "" {
-		return []string{"push", "--to", l.Environment, dir}
+		return []string{"deploy", "-e", l.Environment, dir}
 	}
 	return append(append([]string{"up"}, l.Flags...), dir)
 }
@@ -233,7 +233,7 @@ func (rc *runController) openShell(path string) {
 		return
 	}
 
-	rc.recordCommand("opened a shell", command, "--site", rc.deploymentRef(), path)
+	rc.recordCommand("opened a shell", command, "-C", rc.deploymentRef(), path)
 
 	rc.queueCmd(rc.cfg.Exec(cmd, func(err error) tea.Msg {
 		return callbackMsg(func() {
@@ -294,7 +294,7 @@ func (rc *runController) recordStepCommand(command string, step scenario.Step) {
 		rc.recordScenarioCommand(scenario.Describe(step))
 		return
 	}
-	words := append([]string{command, "--site", rc.deploymentRef()}, strings.Fields(step.String())...)
+	words := append([]string{command, "-C", rc.deploymentRef()}, strings.Fields(step.String())...)
 	rc.recordCommand(i18n.Textf("asked for: %s", scenario.Describe(step)), words...)
 }
 
@@ -316,6 +316,6 @@ func (rc *runController) showLogs(r pane.ReadLog) {
 	rc.panes["logs"].Update(r)
 	rc.focusPane("logs")
 	if rc.kind() == live.Deployment {
-		rc.recordCommand("read what was printed", "logs", "--site", rc.deploymentRef(), r.Path)
+		rc.recordCommand("read what was printed", "logs", "-C", rc.deploymentRef(), r.Path)
 	}
 }

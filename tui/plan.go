@@ -276,11 +276,11 @@ func (rc *runController) applyPlan(approval *consent.Approval) {
 			return
 
 		case plan.Release != 0:
-			rc.recordCommand(i18n.Textf("back to release %d", plan.Release), "back",
-				"--release", strconv.Itoa(plan.Release), rc.deploymentRef())
+			rc.recordCommand(i18n.Textf("back to release %d", plan.Release), "rollback",
+				rc.deploymentRef(), strconv.Itoa(plan.Release))
 
 		case plan.Back:
-			rc.recordCommand("asked for the last good version", "back", rc.deploymentRef())
+			rc.recordCommand("asked for the last good version", "rollback", rc.deploymentRef())
 
 		default:
 			command := rc.labConfig.deployCommand(rc.ws.Dir())

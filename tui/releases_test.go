@@ -122,7 +122,7 @@ func TestReleaseIsReadThenReturnedTo(t *testing.T) {
 	p.Keys("b")
 	p.See("Return staging to release 2?")
 	p.Type("staging\n")
-	if script := p.copied("a"); !strings.Contains(script, "roboconf back --release 2 DIR@staging") {
+	if script := p.copied("a"); !strings.Contains(script, "roboconf rollback DIR@staging 2") {
 		t.Errorf("the commands are\n%s", script)
 	}
 }

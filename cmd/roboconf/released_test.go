@@ -90,6 +90,7 @@ func releasedScripts(t *testing.T, dir, released, home string) testscript.Params
 
 		files, err := filepath.Abs(released)
 		e.Setenv("RELEASED", files)
+		e.Setenv("ROBOCONF_EVENTS", "") // a script of that time gets today's default output
 		e.Setenv("UP_EVENTS", cmp.Or(upEvents[released], "8"))
 		e.Setenv("DOCKER_HOST", noEngine)
 		e.Setenv("XDG_CONFIG_HOME", filepath.Join(e.WorkDir, "config"))

@@ -111,12 +111,12 @@ func (p presenter) applyAction(q api.PlanQuery, plan api.Plan) api.Act {
 
 // applyCommand returns the command line that is equivalent to applying the plan.
 func (p presenter) applyCommand(q api.PlanQuery, digest string) string {
-	words := []string{"roboconf", "up", p.Source, "--until", "started"}
+	words := []string{"roboconf", "up", "-d", p.Source}
 	switch {
 	case q.Back:
-		return p.commandLine("back", "--release", strconv.Itoa(q.Release), "--apply", digest)
+		return p.commandLine("rollback", strconv.Itoa(q.Release), "--apply", digest)
 	case p.Environment != "":
-		words = []string{"roboconf", "push", "-e", p.Environment}
+		words = []string{"roboconf", "deploy", "-e", p.Environment}
 	}
 
 	if q.Restart {

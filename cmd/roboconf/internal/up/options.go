@@ -35,6 +35,8 @@ type options struct {
 
 	// isOlderCommand is set for push and back, whose --yes approves less than that of deploy and rollback.
 	isOlderCommand bool
+	// hasUntilFlag is set for up --until, the older spelling of -d.
+	hasUntilFlag bool
 
 	dryRun bool
 	diff   bool // with dryRun: print the differences, and fail if there are any

@@ -86,6 +86,10 @@ func (v *serviceView) printSuccess(o workflow.Outcome) {
 	p := v.plan
 	isSimulated := st.Recipes == api.Simulated
 
+	if (v.isOlderCommand || v.hasUntilFlag) && v.out.terminal == nil { // scripts for earlier versions look for this line
+		v.out.notify("%s: %s", st.Name, display.StartedCount(st))
+	}
+
 	switch {
 	case p.Request.Back && o.Release == 0:
 		v.out.print("Nothing to roll back: that release is already running.")

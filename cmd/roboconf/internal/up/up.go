@@ -3,6 +3,7 @@ package up
 
 import (
 	"cmp"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -44,6 +45,7 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 		Example:           "  roboconf up -d\n  roboconf up --watch\n  roboconf up -d web\n  roboconf up --dry-run",
 		ValidArgsFunction: names.Complete(h),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			o.hasUntilFlag = o.until != ""
 			if detach {
 				o.until = "started"
 			}
@@ -81,7 +83,8 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 // project, a plain name is a service unless it is a folder with a model of its own.
 func beginsWithFolder(cmd *cobra.Command, args []string) bool {
 	first := args[0]
-	if appdir.IsApplication(first) || looksLikePath(first) {
+	isFile := filepath.Ext(first) != "" && appdir.IsRegular(first) // the error says what to do with it
+	if appdir.IsApplication(first) || looksLikePath(first) || isFile {
 		return true
 	}
 
