@@ -34,7 +34,7 @@ func ServiceChange(c api.ServiceChange, seamless bool) (sign string, words i18n.
 	}
 
 	words = "[[change]]update"
-	if seamless {
+	if seamless && (c.Surge || c.Previous > 1) { // the only replica of a worker may be down without failing a request
 		words = "rolling update"
 	}
 	if c.Previous != c.Replicas {

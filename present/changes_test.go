@@ -14,6 +14,7 @@ func TestServiceChange(t *testing.T) {
 		action             api.ServiceAction
 		previous, replicas int
 		job, seamless      bool
+		surge              bool
 		want               string
 	}{
 		{action: api.ServiceCreate, replicas: 1, want: "+ create"},
@@ -27,11 +28,14 @@ func TestServiceChange(t *testing.T) {
 		{action: api.ServiceUpdate, previous: 1, replicas: 1, job: true, seamless: true, want: "~ run the job"},
 		{action: api.ServiceUpdate, previous: 2, replicas: 2, want: "~ update"},
 		{action: api.ServiceUpdate, previous: 2, replicas: 2, seamless: true, want: "~ rolling update"},
+		{action: api.ServiceUpdate, previous: 1, replicas: 1, seamless: true, want: "~ update"},
+		{action: api.ServiceUpdate, previous: 1, replicas: 1, seamless: true, surge: true, want: "~ rolling update"},
 		{action: api.ServiceUpdate, previous: 1, replicas: 2, want: "~ update, scale from 1 to 2"},
 	}
 
 	for _, test := range tests {
 		c := api.ServiceChange{Action: test.action, Previous: test.previous, Replicas: test.replicas, Job: test.job}
+		c.Surge = test.surge
 		sign, words := ServiceChange(c, test.seamless)
 
 		if got := sign + " " + words.String(); got != test.want {

@@ -39,7 +39,7 @@ func (p Proposal) FollowsRollout() bool {
 
 // NeedsApproval reports whether the plan changes something that the user must agree to.
 func (p Proposal) NeedsApproval() bool {
-	return p.Refusal() == nil && (p.Retargeted || (p.Doable > 0 && !p.FollowsRollout()))
+	return p.Refusal() == nil && (p.RestartsManager() || (p.Doable > 0 && !p.FollowsRollout()))
 }
 
 // Seamless reports whether the simulation has shown that no request fails during the plan.

@@ -30,6 +30,8 @@ func TestAnAddedImageLosesNoRequest(t *testing.T) {
 	clitest.Write(t, filepath.Join(dir, "Procfile"), "web: httpd -f -p 80\nreport: test ! -e graph\n")
 	u.roboconfIn(t, dir, "", "new", "--empty", ".")
 	u.roboconfIn(t, dir, "built as an image", "add", "app", "--cron", "report=0 6 1 1 *")
+	// With a script, the first new container is a temporary copy, whose files must reach the final one.
+	clitest.Write(t, filepath.Join(dir, "graph/ShopWeb/scripts/deploy.sh"), "#!/bin/sh\ntrue\n")
 	url := fmt.Sprint("http://127.0.0.1:", balancerOnFreePort(t, dir), "/cgi-bin/index.cgi")
 	u.removesAtEnd(t, dir)
 	u.roboconfIn(t, dir, "", "up", "--until", "started")

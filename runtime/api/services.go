@@ -97,6 +97,8 @@ type ServiceChange struct {
 	Action   ServiceAction `json:"action"`        // create, update, scale, start or remove
 	Replicas int           `json:"replicas"`      // the number of replicas after the plan
 	Previous int           `json:"previous"`      // the number of replicas before the plan
+	// Surge is set if a new replica starts before an old one stops.
+	Surge bool `json:"surge,omitempty"`
 }
 
 // ServiceAction is the kind of a ServiceChange.

@@ -52,6 +52,7 @@ func summarizeSteps(
 				Action:   actionFor(steps, old, next),
 				Replicas: len(next),
 				Previous: len(old),
+				Surge:    after.Named(s.Name) != nil && len(after.Named(s.Name).Copies) > len(next),
 			})
 		}
 	}

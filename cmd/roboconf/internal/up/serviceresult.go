@@ -85,17 +85,18 @@ func (v *serviceView) printSuccess(o workflow.Outcome) {
 	st := o.Status
 	p := v.plan
 	isSimulated := st.Recipes == api.Simulated
+	isUnchanged := o.Release == 0 || (p.Empty && !p.FollowsRollout()) // the manager may name the current release
 
 	if (v.isOlderCommand || v.hasUntilFlag) && v.out.terminal == nil { // scripts for earlier versions look for this line
 		v.out.notify("%s: %s", st.Name, display.StartedCount(st))
 	}
 
 	switch {
-	case p.Request.Back && o.Release == 0:
+	case p.Request.Back && isUnchanged:
 		v.out.print("Nothing to roll back: that release is already running.")
-	case p.Version != nil && o.Release != 0:
+	case p.Version != nil:
 		v.out.print("Rolled back to v%d, as release v%d.", p.Version.Release, st.Release.Number)
-	case st.Environment != "" && o.Release == 0:
+	case st.Environment != "" && isUnchanged:
 		v.out.print("%s is up to date.", i18n.Textf("%s %s", v.placeOf(st.Name), versionOf(st)))
 	case st.Environment != "" && p.New:
 		v.out.print("Deployed %s.", versionOf(st))
@@ -104,7 +105,7 @@ func (v *serviceView) printSuccess(o workflow.Outcome) {
 	}
 
 	if st.Environment == "" {
-		v.printLabAddress(st, o.Release == 0 && len(p.NotUpdated) == 0)
+		v.printLabAddress(st, isUnchanged && len(p.NotUpdated) == 0)
 	}
 
 	if len(st.Omitted) > 0 {
