@@ -44,7 +44,7 @@ func TestPromotionToAzure(t *testing.T) {
 		}
 	}
 
-	l.roboconf(t, "are removed", "destroy", "--at", "staging", l.dir)
+	l.roboconf(t, "Stopped and removed", "destroy", "--at", "staging", l.dir)
 	if left := azure.IDs(""); left != nil {
 		t.Errorf("left are %q", left)
 	}

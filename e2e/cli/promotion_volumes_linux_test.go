@@ -70,7 +70,7 @@ func TestPromotionWithAVolume(t *testing.T) {
 	l.edit(t, "environments", "expires = 8h", "expires = 2d")
 	push("row\tstop\trow\trow")
 
-	l.roboconf(t, "are removed", "destroy", on)
+	l.roboconf(t, "Stopped and removed", "destroy", on)
 	l.roboconf(t, "is kept for the next deployment", "destroy", on)
 	if said, _ := l.try(t, "status", on); !strings.Contains(said, "ends by itself after 2d") {
 		t.Errorf("the status is %s", said)

@@ -29,6 +29,6 @@ func TestReleasedExitCodeOfAFailedStop(t *testing.T) {
 			t.Errorf("%s: %v\n%s", u.program, err, said)
 		}
 
-		u.roboconf(t, "are removed", "down", dir)
+		u.roboconf(t, "emoved", "down", dir) // the two programs word it differently
 	}
 }
