@@ -134,7 +134,7 @@ func (l *laptop) pass(t *testing.T, d time.Duration) {
 func TestPromotionFromALaptop(t *testing.T) {
 	parallel(t, heavy)
 	l := newLaptop(t, deploymenttest.Sample(t, "lamp"))
-	l.roboconf(t, "push", "env", "add", "staging", "--on", "ec2", "--yes", l.dir)
+	l.roboconf(t, "roboconf deploy", "env", "add", "staging", "--on", "ec2", "--yes", l.dir)
 	l.push(t)
 	if err := l.page(); err != nil {
 		t.Fatalf("%s: %v", l.url, err)

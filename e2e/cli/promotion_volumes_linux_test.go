@@ -34,7 +34,7 @@ func TestPromotionWithAVolume(t *testing.T) {
 	l.user = newUser(t) // after the fake, because its cleanup needs that
 	l.env = append(l.env, l.account.Login(t, t.TempDir())...)
 	writeShop(t, l.dir)
-	l.roboconf(t, "push", "env", "add", "staging", "--on", "ec2", "--yes", l.dir)
+	l.roboconf(t, "roboconf deploy", "env", "add", "staging", "--on", "ec2", "--yes", l.dir)
 	const vm, description = "id = vm\nname = vm\nhandler = docker\n",
 		"docker.packages = tool\ndocker.volumes = data:/srv/db\n"
 	model := filepath.Join(l.dir, "graph", "VM", "target.properties")

@@ -144,7 +144,7 @@ def index() -> str:
         return f"{VERSION} as {os.getuid()} has {sql.fetchone()[0]}"
 `,
 	})
-	p.expect(p.generate(), "postgresql, for psycopg2-binary", "haproxy keeps")
+	p.expect(p.generate(), "postgresql, for psycopg2-binary", "haproxy, a load balancer")
 	p.replace(generatedDockerfile, "FROM python:", "FROM 127.0.0.1:1/python:")
 	pages := [2]string{"^one" + notRoot + " has one$", "^two" + notRoot + " has one two$"}
 	online := slices.Clone(p.environ)

@@ -110,7 +110,7 @@ func Images(t *testing.T, c Cluster, f ImageFacts) {
 	plan := s.Run(t, "its image changed", "push", "--plan")
 	output = s.Fails(t, "no 42 here", "push", "--apply",
 		regexp.MustCompile(`--apply (\w+)`).FindStringSubmatch(plan)[1])
-	if !strings.Contains(output, "exit 3") {
+	if !strings.Contains(output, "exited with code 3") {
 		t.Errorf("the push lacks the exit code:\n%s", output)
 	}
 

@@ -7,6 +7,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -421,11 +422,10 @@ func failureDetails(e feed.Event) i18n.Text {
 		return ""
 	}
 
-	has := func(part i18n.Text) bool { return strings.Contains(f.Message, part.String()) }
 	text := f.Words()
-	code := i18n.Textf("exit code %d", f.ExitCode)
-	if f.ExitCode != 0 && !has(code) && !has(i18n.Textf("exit %d", f.ExitCode)) {
-		text = i18n.Join(", ", text, code)
+	namesExitCode := slices.Contains(digitsPattern.FindAllString(f.Message, -1), strconv.Itoa(f.ExitCode))
+	if f.ExitCode != 0 && !namesExitCode {
+		text = i18n.Join(", ", text, i18n.Textf("exit code %d", f.ExitCode))
 	}
 
 	if text.String() == cause {
