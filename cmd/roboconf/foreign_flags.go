@@ -12,6 +12,7 @@ import (
 // foreignFlag is a flag of a similar tool that our commands accept, although the help does not show it.
 type foreignFlag struct {
 	commands        string // separated by commas; "" for every command that has the flag that it means
+	except          string // the commands that do not get it
 	name, shorthand string
 	means           string // our flag; "" if it asks for what we always do
 }
@@ -25,10 +26,7 @@ var foreignFlags = []foreignFlag{
 	{commands: "logs", name: "num", means: "tail"},
 	{commands: "logs", name: "no-tail"},
 	{commands: "exec", name: "reuse"},
-	{
-		commands: "deploy, plan, rollback, releases, status, logs, config list",
-		name:     "destination", shorthand: "d", means: "env",
-	},
+	{except: "exec, shell, run", name: "destination", shorthand: "d", means: "env"}, // in those, Docker's -d detaches
 	{name: "app", shorthand: "a", means: "site"},
 	{name: "project-directory", means: "dir"},
 }
@@ -36,7 +34,8 @@ var foreignFlags = []foreignFlag{
 // addForeignFlags adds the hidden flags of similar tools to a command.
 func addForeignFlags(cmd *cobra.Command) {
 	for _, f := range foreignFlags {
-		applies := f.commands == "" || slices.Contains(strings.Split(f.commands, ", "), commandName(cmd))
+		isAmong := func(commands string) bool { return slices.Contains(strings.Split(commands, ", "), commandName(cmd)) }
+		applies := (f.commands == "" || isAmong(f.commands)) && !isAmong(f.except)
 		if !applies || cmd.Flag(f.name) != nil {
 			continue
 		}

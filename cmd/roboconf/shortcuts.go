@@ -111,7 +111,7 @@ func expandShortcut(args []string) []string {
 	}
 
 	if found.mainService {
-		rest = withMainService(servicesOf(flagValue(args, "-C", "--dir", "--site")), rest)
+		rest = withMainService(servicesOf(flagValue(args, "-C", "--dir", "--site")), withDestination(rest))
 	}
 
 	return slices.Concat(flags, followInsteadOfTail(slices.Concat(strings.Fields(means), rest)))
@@ -209,6 +209,18 @@ func servicesOf(dir string) projectServices {
 	}
 
 	return project
+}
+
+// withDestination returns the arguments of Kamal's app exec, with --at in place of a -d before the command.
+func withDestination(args []string) []string {
+	args = slices.Clone(args)
+	for at := 0; at < len(args) && isFlag(args[at]) && args[at] != "--"; at += max(1, commonFlagLength(args[at:])) {
+		if args[at] == "-d" || args[at] == "--destination" {
+			args[at] = "--at"
+		}
+	}
+
+	return args
 }
 
 // withMainService returns the arguments of exec with the main service before the command, unless they name a service.

@@ -129,7 +129,7 @@ func TestFailuresLeaveWhatRan(t *testing.T) {
 
 	p.write("Dockerfile", dockerfile)
 	p.write("version", "broken\n")
-	fails("exit 1", "this version cannot start")
+	fails("exited with code 1", "this version cannot start")
 	p.expect(p.interruptAt("the new files were not released"), "2 of 2 started\n.*http://")
 }
 

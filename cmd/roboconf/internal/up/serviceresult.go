@@ -94,6 +94,7 @@ func (v *serviceView) printSuccess(o workflow.Outcome) {
 	switch {
 	case p.Request.Back && isUnchanged:
 		v.out.print("Nothing to roll back: that release is already running.")
+		v.out.notify("To choose another one, see %s", v.out.selector.Command("releases"))
 	case p.Version != nil:
 		v.out.print("Rolled back to v%d, as release v%d.", p.Version.Release, st.Release.Number)
 	case st.Environment != "" && isUnchanged:
