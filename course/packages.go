@@ -22,7 +22,7 @@ func vendorPackage(into Project, name string) error {
 	}
 
 	into[lockFile] = lock.With(p.Locked()).String()
-	for file, f := range p.Files { // any order: each has its own name
+	for file, f := range p.InstalledFiles() { // any order: each has its own name
 		into[path.Join(modelPath(into, packages.Dir), name, file)] = string(f.Data)
 	}
 
