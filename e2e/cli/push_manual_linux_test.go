@@ -47,11 +47,18 @@ func TestCommandsOfThePushManual(t *testing.T) {
 
 	clitest.Write(t, instances,
 		strings.Replace(shopWith(1), "name: data;", "name: data;\n\t}\n\tinstance of Lock {\n\t\tname: lock;", 1))
+	folderFor := func(line string) string { // a command that does not name the application is typed in its folder
+		if strings.Contains(line, " shop") {
+			return home
+		}
+		return filepath.Join(home, "shop")
+	}
+
 	digest := ""
 	last := ""
 	n := 0
 	for _, span := range regexp.MustCompile("`(roboconf [^`]* [^`]*)`").FindAllStringSubmatch(pages, -1) {
-		line := strings.ReplaceAll(span[1], "DIGEST", digest)
+		line := strings.ReplaceAll(span[1], "--apply ID", "--apply "+digest)
 		switch verb := strings.Fields(line)[1]; verb {
 		case "destroy":
 			last = line
@@ -59,7 +66,7 @@ func TestCommandsOfThePushManual(t *testing.T) {
 		case "diff":
 			line += "; test $? = 1"
 		}
-		said := u.typed(t, home, line, "staging")
+		said := u.typed(t, folderFor(line), line, "staging")
 		if found := regexp.MustCompile(`digest of this plan is (\w+)`).FindStringSubmatch(said); found != nil {
 			digest = found[1]
 		}
@@ -68,7 +75,7 @@ func TestCommandsOfThePushManual(t *testing.T) {
 	if n < 10 || last == "" {
 		t.Fatalf("the pages have %d commands, and %q to remove the application", n, last)
 	}
-	if said := u.typed(t, home, last, "staging"); !strings.Contains(said, "- remove machine /db (VM)") {
+	if said := u.typed(t, folderFor(last), last, "staging"); !strings.Contains(said, "- remove machine /db (VM)") {
 		t.Errorf("%s does not show what goes:\n%s", last, said)
 	}
 	hosts.CheckNoLeftovers(t)

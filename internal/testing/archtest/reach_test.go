@@ -588,7 +588,7 @@ var mayReach = []importRule{
 		runtime/deployment/release runtime/deployment/removal runtime/deployment/secrets
 		runtime/deployment/suspended runtime/deployment/website
 		runtime/plugin runtime/plugin/mock runtime/plugin/mustache runtime/target/userdata samples server/...
-		runtime/plugin/listen runtime/changes editor/text
+		runtime/plugin/listen runtime/plugin/cause runtime/changes editor/text
 		internal/shellword simulator/trace/recorded internal/sanitize
 		simulator/player simulator/rehearsal go.yaml.in/yaml/v4
 		diagram diagram/overview diagram/scene internal/cell github.com/charmbracelet/... github.com/rivo/uniseg

@@ -43,8 +43,8 @@ func TestOnlyADeviceWithoutSignatureIsBlank(t *testing.T) {
 		{output: "TYPE=swap\nUSAGE=other\n", refusal: "swap"},
 		{refusal: "something unknown"},
 		{exitCode: 2, output: "blkid: error: /dev/a: Permission denied", refusal: "Permission denied"},
-		{exitCode: 8, refusal: "exit code 8"},   // several signatures
-		{exitCode: -1, refusal: "exit code -1"}, // killed
+		{exitCode: 8, refusal: "exited with code 8"},   // several signatures
+		{exitCode: -1, refusal: "exited with code -1"}, // killed
 	} {
 		blank, err := isBlank(c.exitCode, c.output)
 		if blank != c.blank || (err != nil) != (c.refusal != "") ||
