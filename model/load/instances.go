@@ -48,7 +48,8 @@ func (l *loader) readInstances() {
 // labInstances returns the location of model.LabInstancesFile in the folder of the instances, or nil if there is no
 // such file.
 func (l *loader) labInstances() []string {
-	if !l.folder.exists(l.folder.path(model.LabInstancesFile)) {
+	file := l.folder.path(model.LabInstancesFile)
+	if !l.folder.hasDir(path.Dir(model.LabInstancesFile)) || !l.folder.exists(file) { // below a closed folder, every file seems to exist
 		return nil
 	}
 	return []string{strings.TrimPrefix(model.LabInstancesFile, instancesDir+"/")}
