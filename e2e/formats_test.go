@@ -30,6 +30,7 @@ var markers = map[string]marker{
 	"agent: messages, state":       {"runtime/agentd/journal/*.go", `[[:space:]]version += #$`},
 	"the last build":               {"*.go", `LockFormat += #$`},
 	"variables of the lab":         {"internal/config/*.go", `LabFile += `},
+	"services of the profiles":     {"model/*.go", `LabInstancesFile += `},
 	"files that a program wrote":   {"docker/*.go", `"written\.files"`},
 	"the marker of an unfinished":  {"docker/*.go", `"rbc\.unfinished-copy"`},
 	"host key of":                  {"*.go", `"rbc\.hostkey"`},

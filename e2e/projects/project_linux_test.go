@@ -19,8 +19,8 @@ import (
 
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/sys/freeport"
-	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/internal/testing/clitest"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
 const staging = "--at=staging"

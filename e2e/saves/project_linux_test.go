@@ -16,9 +16,9 @@ import (
 
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/sys/freeport"
+	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/internal/testing/wait"
-	"github.com/roboconf/workbench/internal/testing/clitest"
 )
 
 // project is a git repository, with a user who has a state of their own.
