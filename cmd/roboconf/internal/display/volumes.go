@@ -23,7 +23,7 @@ func ReportKeptVolumes(s cli.Streams, selector appdir.Selector, r api.Removal) {
 	var names []string
 	for _, v := range r.CloudVolumes {
 		names = append(names, v.Name)
-		s.Notify("the volume %s of %s is kept for the next push, and costs until it is removed", v.Name, v.Path)
+		s.Notify("the volume %s of %s is kept for the next deployment, and costs until it is removed", v.Name, v.Path)
 	}
 
 	for _, v := range r.HostVolumes {
@@ -32,7 +32,7 @@ func ReportKeptVolumes(s cli.Streams, selector appdir.Selector, r api.Removal) {
 			continue
 		}
 		names = append(names, v.Name)
-		s.Notify("the volume %s of %s is kept for the next push", v.Name, v.Path)
+		s.Notify("the volume %s of %s is kept for the next deployment", v.Name, v.Path)
 	}
 
 	if names != nil {
