@@ -42,9 +42,9 @@ var sights = map[string][]sight{
 		{"", "2 faits sur 4.*appliqué"},
 		{"ctrl+s", "menu.py enregistré"},
 		{"", "Espresso: 2 EUR.*Entrée : déployer"},
-		{"enter", "Pour confirmer"},
+		{"enter", "o +Oui"},
 		{"", "Espresso: 20 EUR.*2 faits sur 4.*appliqué"},
-		{"b", "Pour confirmer"},
+		{"b", "o +Oui"},
 		{"", "4 faits sur 4"},
 	},
 	"22-storm": {
