@@ -43,7 +43,7 @@ var exampleArguments = map[string]string{
 	"kit make": "made.kit", "kit load": "missing",
 	"volume remove": "missing", "volume export": "/vm /data data.tar", "volume import": "/vm /data rows.tar",
 	"env add": "prod --on docker", "env prices": "staging", "env role": "staging", "env remove": "staging",
-	"push": "--plan --to staging", "plan": "--to staging", "diff": "--to staging", "back": "--yes",
+	"push": "--plan --to staging", "plan": "--to staging", "diff": "--to staging", "rollback": "--yes",
 	"down": "--volumes", "destroy": "--volumes --at staging", "clean": "--yes",
 	"config set": "MODE=test", "config get": "MODE", "config unset": "MODE", "config import": "missing",
 	"secret set": "key --lab", "secret remove": "key --lab", "login": "no-address --at staging",
@@ -65,13 +65,15 @@ func TestNoCommandTouchesAnotherProject(t *testing.T) {
 		}
 
 		t.Run(cmd.CommandPath(), func(t *testing.T) {
-			t.Parallel()
-
+			// The commands share the flags of their parents, so they are read before the tests run in parallel.
 			args := commandLine(t, cmd)
+			takesDeployment := actsOnDeployment(cmd)
+
+			t.Parallel()
 
 			leavesAlone(t, args, "blog", "")
 
-			if !actsOnDeployment(cmd) {
+			if !takesDeployment {
 				return
 			}
 
@@ -109,7 +111,8 @@ func commandLine(t *testing.T, cmd *cobra.Command) []string {
 // actsOnDeployment reports whether the help of a command says that it takes a deployment.
 func actsOnDeployment(cmd *cobra.Command) bool {
 	site := cmd.Flag("site")
-	return (site != nil && site.Usage == appdir.SiteUsage) || strings.Contains(cmd.Use, "DIR|NAME")
+	takesName := strings.Contains(cmd.Use, "DIR|NAME") || cmd.Name() == "rollback"
+	return (site != nil && site.Usage == appdir.SiteUsage) || takesName
 }
 
 // leavesAlone runs a command in a folder of another project than shop, while only shop is deployed.
