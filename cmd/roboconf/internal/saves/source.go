@@ -2,6 +2,7 @@ package saves
 
 import (
 	"context"
+	"os"
 	"slices"
 	"time"
 
@@ -61,9 +62,29 @@ func (s *Session) checkSource(save present.Save) {
 		return
 	}
 
-	if source.IsOutdated(s.ctx) && s.ctx.Err() == nil {
-		s.report(present.Save{Files: save.Files, At: save.At, Rebuild: true})
+	if !source.IsOutdated(s.ctx) || s.ctx.Err() != nil {
+		return
 	}
+
+	// A Compose file that was saved in the meantime asks for the build itself, under its own name.
+	if s.isSourceSavedAfter(save.At) {
+		return
+	}
+
+	s.report(present.Save{Files: save.Files, At: save.At, Rebuild: true})
+}
+
+// isSourceSavedAfter reports whether a file of the source was written between a time and now. It asks the file system,
+// because the session learns of a save only when the burst of changes has ended.
+func (s *Session) isSourceSavedAfter(at time.Time) bool {
+	s.mu.Lock()
+	files := s.sourceFiles
+	s.mu.Unlock()
+
+	return slices.ContainsFunc(files, func(file string) bool {
+		info, err := os.Stat(file)
+		return err == nil && info.ModTime().After(at) && !info.ModTime().After(time.Now())
+	})
 }
 
 // withSourceFiles returns routes in which a change to one of the files needs a build. It then restarts no program, even

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 )
 
@@ -56,4 +57,23 @@ func TestCodeThatChangesTheModelIsCopiedFirst(t *testing.T) {
 	l.write("app.js", "reads DB_HOST")
 	l.want("saved app.js: restarted web in 0.00 s", "hold web release")
 	l.want("rebuild", "")
+}
+
+// overtakenSource has its Compose file saved while it is compared with the model.
+type overtakenSource struct{ source }
+
+func (s overtakenSource) IsOutdated(context.Context) bool {
+	return os.WriteFile(filepath.Join(s.dir, "compose.yaml"), []byte("services:"), 0o644) == nil
+}
+
+func TestComposeFileSavedDuringTheCheckAsksForItsOwnBuild(t *testing.T) {
+	l := start(t)
+	l.FollowSource(overtakenSource{source{l.dir}})
+
+	l.write("app.js", "1")
+	l.want("saved app.js: restarted web in 0.00 s", "hold web release")
+
+	if save := l.next(); !save.Rebuild || !slices.Equal(save.Files, []string{"compose.yaml"}) {
+		t.Errorf("the build is for %q (rebuild: %t), want it for compose.yaml", save.Files, save.Rebuild)
+	}
 }
