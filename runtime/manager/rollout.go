@@ -49,6 +49,7 @@ func (m *Manager) rolloutRun(a *app) *rollout.Run {
 		Observer: w,
 	}}
 
+	r.CallersRecover = m.settings.atLeast(formatCallers)
 	if m.cause != nil {
 		r.Sender = &m.cause.From.Scope
 	}

@@ -63,6 +63,7 @@ func (w *rolloutWorld) At(i int32) rollout.Instance {
 		Failure:   n.failure,
 		Host:      n.host,
 		State:     n.state,
+		Since:     n.since,
 		Machine:   n.isMachine,
 		Reachable: w.a.isReachable(n.host),
 		Pinned:    n.pinned,

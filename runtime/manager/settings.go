@@ -33,8 +33,9 @@ const (
 	formatCalm                            // a plan holds no rule once all instances have been stable
 	formatReturns                         // importers confirm again after a silent exporter has returned
 	formatHandovers                       // a machine takes over the container of its successor; dropped questions are repeated
+	formatCallers                         // an image that fails while another one is away gets a chance to recover
 
-	latestStepFormat = formatHandovers
+	latestStepFormat = formatCallers
 )
 
 // atLeast reports whether the current step is decided by the given format or a later one.
@@ -64,7 +65,8 @@ func (c *coder) codeSettings(s *settings) {
 	restored := s.takeover.Count > 0 // earlier versions refuse the record of such a deployment
 	c.Flags(&s.adopt, &s.pretend, &has[formatGuards], &has[formatSetup], &has[formatDrains], &has[formatBrakes],
 		&restored, &has[formatReplays], &s.engineRestarts,
-		&has[formatBarriers], &has[formatLookahead], &has[formatCalm], &has[formatReturns], &has[formatHandovers])
+		&has[formatBarriers], &has[formatLookahead], &has[formatCalm], &has[formatReturns], &has[formatHandovers],
+		&has[formatCallers])
 
 	for format := range latestStepFormat + 1 {
 		if c.Reading && has[format] {

@@ -379,7 +379,7 @@ func (r *Run) progressOfEnd() progress {
 	}
 
 	result := r.Settle()
-	i, _ := r.Find(result.Path)
+	i, found := r.Find(result.Path)
 	switch {
 	case result.Cause == barrier.Working:
 		return newWait("the last instances start", 0)
@@ -387,8 +387,13 @@ func (r *Run) progressOfEnd() progress {
 		return waitingForImports
 	case result.Cause == barrier.Unheard, r.rollBackOnFailure && result.Cause == barrier.Unreachable:
 		return r.waitForAgent(i, "%s starts")
-	case r.rollBackOnFailure && result.State != barrier.Settled && r.At(i).Failure != nil:
-		return instanceFailure(Instance{Path: result.Path, Failure: r.At(i).Failure})
+	case result.State == barrier.Settled || !found || r.At(i).Failure == nil:
+		return progress{}
+	}
+
+	current := r.excuseFailure(instanceFailure(r.At(i)))
+	if current.state == stepWaiting || r.rollBackOnFailure {
+		return current
 	}
 
 	return progress{}

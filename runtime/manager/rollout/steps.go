@@ -103,9 +103,13 @@ func (r *Run) beginSteps() progress {
 			break
 		}
 
-		if crash := r.checkCrashSinceUpgrade(); crash.isFailure() {
+		crash := r.checkCrashSinceUpgrade()
+		if crash.isFailure() {
 			r.pauseAfterFailure(crash.formatReason())
 			break
+		}
+		if crash.state == stepWaiting {
+			return crash
 		}
 
 		if held := g.checkStep(r.steps[r.nextStep].Op); held.state == stepWaiting {
@@ -301,6 +305,9 @@ func (r *Run) closeSteps() (first progress) {
 		if current.state == stepInterrupted {
 			current = r.retryStep(o, current)
 		}
+		if current.state == stepFailed {
+			current = r.excuseStep(o, current)
+		}
 
 		switch current.state {
 		case stepFailed, stepInterrupted:
@@ -321,6 +328,7 @@ func (r *Run) closeSteps() (first progress) {
 			r.setState(status.RolloutPaused, current.formatReason())
 
 		case stepDone:
+			r.restartCallers(o)
 			r.leaveGate()
 			r.status.Done++
 
@@ -383,22 +391,41 @@ func (r *Run) isStartedButOutdated(o *openStep) bool {
 }
 
 // checkCrashSinceUpgrade returns a failure if the next step would begin another batch of upgrades, and a service has
-// crashed since an earlier step upgraded it. A bad version then does not reach the other instances.
+// crashed since an earlier step upgraded it. A bad version then does not reach the other instances. It returns a wait
+// while that service may still recover. The upgrade of an image begins with the removal of its machine.
 func (r *Run) checkCrashSinceUpgrade() progress {
 	next := r.steps[r.nextStep]
-	if r.nextStep == 0 || upgradedPath(next.Op) == "" || slices.Equal(next.After, r.steps[r.nextStep-1].After) {
+	if r.nextStep == 0 || slices.Equal(next.After, r.steps[r.nextStep-1].After) || r.mustNotWait(next.Op) {
+		return progress{}
+	}
+	if upgradedPath(next.Op) == "" && !r.beginsReplacement() {
 		return progress{}
 	}
 
 	for _, step := range r.steps[r.acceptedSteps:r.nextStep] {
 		n, _, _ := r.lookup(upgradedPath(step.Op))
+		if r.CallersRecover && r.isAwaited(n.Path) { // Its step has yet to decide.
+			continue
+		}
+
 		f := n.Failure
 		hasCrashed := f != nil && (f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Unready)
-		if hasCrashed && f.Time.After(r.status.Began) && !n.isStarted() {
-			r.acceptedSteps = r.nextStep
-			return instanceFailure(n)
+		if !hasCrashed || !f.Time.After(r.status.Began) || n.isStarted() {
+			continue
 		}
+
+		crash := r.excuseFailure(instanceFailure(n))
+		if crash.isFailure() {
+			r.acceptedSteps = r.nextStep
+		}
+
+		return crash
 	}
 
 	return progress{}
+}
+
+// isAwaited reports whether an open step has to bring back the instance at path.
+func (s *State) isAwaited(path string) bool {
+	return slices.ContainsFunc(s.openSteps, func(o openStep) bool { return slices.Contains(o.awaitedPaths(), path) })
 }

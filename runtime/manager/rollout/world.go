@@ -23,6 +23,8 @@ type World struct {
 	Sender *string
 	// DryRuns is only set during the replay of events that were stored before managers had a barrier.
 	DryRuns DryRuns
+	// CallersRecover is false during the replay of events that were stored before rollouts let callers recover.
+	CallersRecover bool
 
 	Tree
 	Activity
@@ -35,6 +37,8 @@ type World struct {
 type Instance struct {
 	Path, Component string
 	Failure         *lifecycle.Failure
+	// Since is when the instance got its state.
+	Since time.Time
 	// Host is equal for the instances of one machine.
 	Host      int32
 	State     lifecycle.State
