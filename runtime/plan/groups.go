@@ -122,9 +122,10 @@ func (o *orderer) findGroups() {
 		}
 	}
 
-	uses := o.linkImports()
-	o.sortGroups(uses)
-	o.markUnawaited(uses)
+	o.uses = o.linkImports()
+	o.addLikelyUses()
+	o.sortGroups(o.uses)
+	o.markUnawaited(o.uses)
 
 	for _, g := range o.groups {
 		// If this rollout replaces another, the canaries of that rollout change first.

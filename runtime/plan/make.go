@@ -30,7 +30,8 @@ func Make(want Want, have Have) Plan {
 	unfinished := func(s manager.Status) bool { return s.Surge || s.Weight != nil }
 	followsLines := len(lines) > 0 && !want.Live
 	changesMachines := len(want.Replace)+len(want.First) > 0
-	want.phased = followsLines || want.AtOnce || changesMachines || slices.ContainsFunc(have.Statuses, unfinished)
+	want.phased = followsLines || want.AtOnce || changesMachines || slices.ContainsFunc(have.Statuses, unfinished) ||
+		mayLackImage(want, have)
 	want.Restart = want.Restart || want.phased || secretsNeedRestart(want, have)
 
 	if !want.Restart && !want.App.Rollout && !slices.ContainsFunc(have.Statuses, isService) {

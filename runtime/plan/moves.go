@@ -21,6 +21,10 @@ type stepWriter struct {
 	running map[rollout.Subject]int
 	// awaitedSteps is the number of steps before the last barrier.
 	awaitedSteps int
+	// deferred has the numbers of the steps that barriers ignore for now. See deferWaits.
+	deferred []int
+	// defersWaits is true while the starts of the current move are deferred.
+	defersWaits bool
 	// started has the paths of the instances that have started with the new files.
 	started map[string]bool
 	drafts  []draftPhase
@@ -62,8 +66,13 @@ func (o *orderer) writeSteps(result search.Result) []Phase {
 		}
 	}
 
-	for _, move := range moves {
+	for k, move := range moves {
+		w.defersWaits = o.mayNeedLater(move, moves[k+1:])
 		w.writeMove(move)
+
+		if w.deferred != nil && o.imagesBroughtBack(moves[k+1:]) == nil {
+			w.resumeWaits()
+		}
 	}
 
 	w.restartClients()
@@ -93,9 +102,13 @@ func (w *stepWriter) writeBatch(add func()) {
 	for s.After = nil; w.awaitedSteps < first; w.awaitedSteps++ {
 		kind := w.steps[w.awaitedSteps].Kind
 		onlyChangesFiles := kind == Files || kind == Scripts
-		if w.want.phased || !onlyChangesFiles {
+		if (w.want.phased || !onlyChangesFiles) && !slices.Contains(w.deferred, w.awaitedSteps+1) {
 			s.After = append(s.After, w.awaitedSteps+1)
 		}
+	}
+
+	if w.defersWaits {
+		w.deferWaits(w.steps[first:])
 	}
 
 	// A plan without phases is shown step by step, so each step says what it waits for.

@@ -37,6 +37,10 @@ type orderer struct {
 
 	groups  []*group
 	members []member
+	// uses has the groups that each group depends on after the change.
+	uses map[*group][]*group
+	// servers is true for the components that are known servers, such as databases. See addLikelyUses.
+	servers map[string]bool
 	problem search.Problem
 	// warnings becomes Plan.warnings.
 	warnings []i18n.Text

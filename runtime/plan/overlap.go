@@ -41,8 +41,7 @@ func overlapLines(want Want, have Have, lines []rollout.Line) []rollout.Line {
 		policy := graph.Policy(s.Component)
 		_, replaced := want.Replace[machine]
 		overlaps := want.Overlap[machine] == OverlapServing || want.Overlap[machine] == OverlapTrial
-		isImageService := policy.Image && !policy.Job
-		if !replaced || !overlaps || !isImageService {
+		if !replaced || !overlaps || !isImageService(policy) {
 			continue
 		}
 

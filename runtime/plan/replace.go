@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -67,37 +68,75 @@ func (w *stepWriter) undeployMachines(units []*unit) {
 	})
 }
 
-// restartClients requests the start of the images that stay while another image is replaced, because many programs exit
+// restartClients requests the start of the images that run while another image is replaced, because many programs exit
 // when they lose their database. The request changes nothing for an image that still runs, so the steps join the last
 // phase.
 func (w *stepWriter) restartClients() {
-	isImage := func(p unitInstance) bool {
-		policy := w.graphOf(p).Policy(p.decl.Component)
-		return policy.Image && !policy.Job
-	}
-
+	isImage := func(p unitInstance) bool { return isImageService(w.graphOf(p).Policy(p.decl.Component)) }
 	interrupts := func(u *unit) bool {
-		return (u.replacesMachine || u.stopsFirst) &&
-			slices.ContainsFunc(u.before, isImage)
+		return (u.replacesMachine || u.stopsFirst) && slices.ContainsFunc(u.before, isImage)
 	}
 	if !slices.ContainsFunc(w.units, interrupts) {
 		return
 	}
 
+	var clients []string
+	for _, u := range w.units {
+		if p := u.topInstance(); u.isKept && isImage(p) && w.isServing(p.path) {
+			clients = append(clients, p.path)
+		}
+	}
+
 	w.writeBatch(func() {
-		for _, u := range w.units {
-			if p := u.topInstance(); u.isKept && isImage(p) && w.isServing(p.path) {
-				const reason = "it may have ended with another instance"
-				w.addStep(Step{
-					Kind:   Start,
-					Path:   p.path,
-					Reason: reason,
-					Gate:   true,
-					Op:     manager.StartAlone{Path: p.path},
-				})
-			}
+		for _, path := range append(clients, w.startedBeforeOutage()...) {
+			w.addStep(Step{
+				Kind:   Start,
+				Path:   path,
+				Reason: "it may have ended with another instance",
+				Gate:   true,
+				Op:     manager.StartAlone{Path: path},
+			})
 		}
 	})
 
 	w.drafts[len(w.drafts)-1].Last = len(w.steps)
+}
+
+// startedBeforeOutage returns the paths of the images that the steps start before they undeploy the machine of another
+// image.
+func (w *stepWriter) startedBeforeOutage() (paths []string) {
+	undeployedAt := map[string]int{}
+	startedAt := map[string]int{}
+	for _, s := range w.steps {
+		if s.Kind == Undeploy {
+			undeployedAt[s.Path] = s.Number
+		} else if s.Kind == Start && s.Gate {
+			startedAt[s.Path] = s.Number
+		}
+	}
+
+	// lastOutage has, by component, the number of the last step that undeploys one of its machines.
+	lastOutage := map[string]int{}
+	for _, g := range w.groups {
+		image := w.imageOf(g)
+		for _, u := range g.units {
+			if image != "" && u.replacesMachine {
+				lastOutage[image] = max(lastOutage[image], undeployedAt[u.topInstance().path])
+			}
+		}
+	}
+
+	components := slices.Sorted(maps.Keys(lastOutage))
+	for _, u := range w.units {
+		for _, p := range u.after {
+			at := startedAt[p.path]
+			goesAwayLater := func(c string) bool { return c != p.decl.Component && lastOutage[c] > at }
+			isStartedImage := at > 0 && isImageService(w.graphOf(p).Policy(p.decl.Component))
+			if isStartedImage && u.surgeOf == "" && slices.ContainsFunc(components, goesAwayLater) {
+				paths = append(paths, p.path)
+			}
+		}
+	}
+
+	return paths
 }
