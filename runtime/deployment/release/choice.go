@@ -7,6 +7,7 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
@@ -95,12 +96,27 @@ func (p *Choice) Compare(t *template.Template, app api.App) {
 		return
 	}
 
-	// A stalled rollout gets a new plan, which also starts what it waits for.
-	p.Resumes = rollout.State != manager.RolloutStalled && !rollout.Settling() &&
+	// A stalled rollout gets a new plan, which also starts what it waits for. So does one that may fail for that reason.
+	p.Resumes = rollout.State != manager.RolloutStalled && !rollout.Settling() && !failedWhileImageIsDown(app) &&
 		(current.Restart || !p.Restart) && (current.AtOnce || !p.AtOnce)
 	p.Resumes = p.Resumes && (p.Back || slices.Equal(current.Partial.Services, slices.Sorted(slices.Values(p.Services))))
 	p.Restart = p.Restart || current.Restart
 	p.AtOnce = p.AtOnce || current.AtOnce
+}
+
+// failedWhileImageIsDown reports whether the rollout has failed at an image, while an image of another component is
+// down and does not start by itself. The first may be calling the second, so repeating the step would fail again.
+func failedWhileImageIsDown(app api.App) bool {
+	failed, found := app.Status(app.Rollout.Cause.Path)
+	if !app.Rollout.Failed || !found || app.Graph == nil || !app.Graph.Policy(failed.Component).Image {
+		return false
+	}
+
+	return slices.ContainsFunc(app.Statuses, func(st manager.Status) bool {
+		policy := app.Graph.Policy(st.Component)
+		isDown := st.State == lifecycle.NotDeployed || st.State == lifecycle.DeployedStopped
+		return isDown && policy.Image && !policy.Job && st.Component != failed.Component
+	})
 }
 
 // RolloutNote returns the plan line that says what happens to an open rollout, or the zero value if there is nothing to

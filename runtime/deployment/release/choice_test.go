@@ -5,7 +5,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/fsmtest"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
 )
 
 func TestBackAfterARollbackNamesTheEarlierRelease(t *testing.T) {
@@ -27,5 +31,29 @@ func TestBackAfterARollbackNamesTheEarlierRelease(t *testing.T) {
 
 	if err := list[1:].noVersionError(); err != api.ErrNoVersion {
 		t.Errorf("without other good files: %v", err)
+	}
+}
+
+func TestRolloutThatFailedWithoutItsDatabaseIsPlannedAgain(t *testing.T) {
+	image := model.Policy{Run: model.RunImage, Image: true}
+	graph := fsmtest.Graph("VM target", "App < VM", "Db < VM")
+
+	for state, want := range map[lifecycle.State]bool{
+		lifecycle.NotDeployed:     true,
+		lifecycle.DeployedStopped: true,
+		lifecycle.DeployedStarted: false,
+	} {
+		var app api.App
+		app.Graph = graph.WithPolicies(map[string]model.Policy{"App": image, "Db": image})
+		app.Rollout.Failed = true
+		app.Rollout.Cause.Path = "/app/app"
+		app.Statuses = []manager.Status{
+			{Path: "/app/app", Component: "App", State: lifecycle.DeployedStopped},
+			{Path: "/db/db", Component: "Db", State: state},
+		}
+
+		if got := failedWhileImageIsDown(app); got != want {
+			t.Errorf("the database is %s: got %t", state, got)
+		}
 	}
 }
