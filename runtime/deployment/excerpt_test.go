@@ -35,3 +35,18 @@ func TestExcerptKeepsWhatGunicornPrintsBeforeItsLog(t *testing.T) {
 		t.Errorf("the excerpt is %q", got)
 	}
 }
+
+func TestExcerptKeepsTheErrorBeforeALongObjectOfNode(t *testing.T) {
+	const cause = "error: terminating connection due to administrator command"
+
+	output := "Error: an earlier request failed\nServer started\nnode:events:497\n" +
+		"      throw er; // Unhandled 'error' event\n      ^\n\n" + cause + "\n" +
+		"    at Parser.parseErrorMessage (/app/node_modules/pg-protocol/dist/parser.js:283:98)\n" +
+		"Emitted 'error' event on BoundPool instance at:\n" +
+		"    at Client.idleListener (/app/node_modules/pg-pool/index.js:62:10) {\n" +
+		strings.Repeat("    [Symbol(kCapture)]: false,\n", 250) + "}\n\nNode.js v22.22.3"
+
+	if got := outputExcerpt(strings.Split(output, "\n")); got[0] != cause {
+		t.Errorf("the excerpt is %q", got)
+	}
+}

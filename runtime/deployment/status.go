@@ -20,7 +20,7 @@ import (
 // LastOutput returns the last lines that the latest run of a recipe of an instance printed. op is the recipe, as in
 // lifecycle.Failure.
 func (f Record) LastOutput(path, op string) []string {
-	const searched = 100
+	const searched = 1000 // Node.js prints the whole object of an error after its stack.
 	var texts []string
 	for _, l := range outputlog.Last(f.path(f.logName()), path, op, searched) {
 		texts = append(texts, l.Text)
@@ -47,8 +47,9 @@ func outputExcerpt(lines []string) []string {
 
 // causeIndex returns the index of the line that best explains why a program has failed, or -1.
 func causeIndex(lines []string) int {
-	for k, line := range slices.Backward(lines) {
-		if errorLinePattern.MatchString(line) {
+	const recent = 100 // An earlier error is only the cause if the finder agrees.
+	for k := len(lines) - 1; k >= max(0, len(lines)-recent); k-- {
+		if errorLinePattern.MatchString(lines[k]) {
 			return k
 		}
 	}

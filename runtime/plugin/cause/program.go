@@ -65,6 +65,7 @@ var compiledPatterns = sync.OnceValue(func() patterns {
 			`^npm (?:ERR!|error) (Missing script: .*|missing script: .*|enoent Could not read .*)`),
 		ruby: regexp.MustCompile(`^\S+:\d+:in .*?': (.*) \(([A-Z][\w:]*)\)$`),
 		announces: anyOf(`Traceback \(most recent call last\):$`, `^  File ".*", line \d+`, // Python
+			`^ +throw er; // Unhandled 'error' event$`, // Node.js
 			`^Description:$`), // the failure analysis of Spring Boot
 		noise: anyOf(`^\s`, `^[}\])]`, `^Node\.js v\d`, `^Require stack:`, `^- /`, `^> `, `^\$ `,
 			`^npm (ERR!|error|notice|warn|WARN)`, `^error Command failed`, `^info Visit `, `^\[nodemon\]`, `ELIFECYCLE`,
