@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/refactor"
@@ -139,8 +138,6 @@ func (ed *serviceEditor) addBackend(balancer, s *services.Service) {
 		ed.addBackendFacet(balancer, s, shared)
 	}
 
-	inner := strconv.Itoa(int(cmp.Or(ed.exportedPort(balancer), balancerPort)))
-
 	at := slices.IndexFunc(ports, func(item string) bool {
 		p, _ := parsePort(item)
 		return p.Machine == port
@@ -157,12 +154,12 @@ func (ed *serviceEditor) addBackend(balancer, s *services.Service) {
 		if shared {
 			ed.caution("%s gives up the port %s, and is reached through %s: %s", s.Name, item, balancer.Name, ed.title)
 		} else if p, _ := parsePort(item); p.Host != 0 {
-			ed.setPublishedPorts(balancer, item[:strings.LastIndexByte(item, ':')+1]+inner)
+			ed.setPublishedPorts(balancer, ed.onBalancer(balancer, item))
 		}
 	}
 
 	if len(ed.publishedPorts(balancer)) == 0 && len(balancer.Copies) == 1 {
-		ed.setPublishedPorts(balancer, ed.assignFreePorts("8080:"+inner))
+		ed.setPublishedPorts(balancer, ed.assignFreePorts(ed.onBalancer(balancer, "8080:")))
 	}
 }
 

@@ -1,9 +1,12 @@
 package scaffold
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
+	"maps"
 	"path/filepath"
+	"slices"
 
 	"github.com/roboconf/workbench/editor/merge"
 	"github.com/roboconf/workbench/editor/workspace"
@@ -14,7 +17,12 @@ import (
 // planChanges merges the difference between the previously and the newly generated files into the user's files, and
 // records the resulting changes and conflicts.
 func (p *Plan) planChanges(before, after map[string]string) error {
-	for _, name := range merge.Changed(before, after) {
+	edited, err := followBalancedPorts(p.Model, before, after)
+	if err != nil {
+		return err
+	}
+
+	for _, name := range union(merge.Changed(before, after), slices.Sorted(maps.Keys(edited))) {
 		file := filepath.Join(p.Model, filepath.FromSlash(name))
 		current, form, err := textfile.ReadFile(file)
 		if err == nil {
@@ -25,7 +33,11 @@ func (p *Plan) planChanges(before, after map[string]string) error {
 			return i18n.Errorf("read %s: %w", file, err)
 		}
 
-		merged := merge.File(name, before[name], current, after[name])
+		merged := merge.Result{Text: cmp.Or(edited[name], current)}
+		if before[name] != after[name] {
+			merged = merge.File(name, before[name], merged.Text, after[name])
+		}
+
 		if merged.Text != current {
 			p.Changes = append(p.Changes, Change{name, current, merged.Text})
 		}
