@@ -35,6 +35,8 @@ type Build struct {
 	Secrets                   map[string]BuildSecret
 	// Contexts holds the values of --build-context.
 	Contexts map[string]string
+	// NoCache and Pull are the options --no-cache and --pull of the builder. A Program ignores them.
+	NoCache, Pull bool
 
 	// Text replaces the content of Dockerfile, unless it is empty.
 	Text string
@@ -316,6 +318,13 @@ func buildCommand(kind builderKind, host string, build Build, tag string) (comma
 		if flag[1] != "" {
 			command = append(command, "--"+flag[0]+"="+flag[1])
 		}
+	}
+
+	if build.NoCache {
+		command = append(command, "--no-cache")
+	}
+	if build.Pull {
+		command = append(command, "--pull")
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(build.Args)) {

@@ -28,6 +28,8 @@ func (b *Builder) buildByAPI(
 		Tags:        []string{tag},
 		Remove:      true,
 		ForceRemove: true,
+		NoCache:     build.NoCache,
+		PullParent:  build.Pull,
 		Target:      build.Target,
 		NetworkMode: build.Network,
 		Dockerfile:  dockerfile.ArchivedName,

@@ -122,6 +122,27 @@ func (e *Engine) Pull(ctx context.Context, name, platform string, progress Progr
 	return e.pullForPlatform(ctx, Image{Tag: name, Pull: name}, parsePlatformList(platform), progress)
 }
 
+// PullLatest pulls an image even if the engine has it, and reports whether its name now stands for another image.
+func (e *Engine) PullLatest(ctx context.Context, name, platform string, progress Progress) (changed bool, err error) {
+	unlock, err := e.lockImage(ctx, name)
+	if err != nil {
+		return false, err
+	}
+	defer unlock()
+
+	before, err := e.Find(ctx, name, platform)
+	if err != nil {
+		return false, err
+	}
+
+	if err := e.pullForPlatform(ctx, Image{Tag: name, Pull: name}, parsePlatformList(platform), progress); err != nil {
+		return false, err
+	}
+
+	after, err := e.Find(ctx, name, platform)
+	return err == nil && after != before, err
+}
+
 // Find returns the ID of an image, or "" if the engine does not have it for the platform, which may be empty.
 func (e *Engine) Find(ctx context.Context, name, platform string) (string, error) {
 	found, err := e.inspectImage(ctx, name, platform)

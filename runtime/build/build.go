@@ -37,6 +37,7 @@ type Engine interface {
 	Tag(ctx context.Context, id string, tags []string) error
 	PrepareFallback(ctx context.Context, f docker.Fallback, progress docker.Progress) (name, has string, err error)
 	Pull(ctx context.Context, name, platform string, progress docker.Progress) error
+	PullLatest(ctx context.Context, name, platform string, progress docker.Progress) (changed bool, err error)
 	ConfigFor(ctx context.Context, name, platform string) (docker.ImageConfig, error)
 	KeepTags(ctx context.Context, prefix string, limit int) error
 }
@@ -60,6 +61,8 @@ type Request struct {
 	Cache string
 	// Previous is the path of the lock file of the previous build, or "" if there is none.
 	Previous string
+	// Recreate holds new stamps for the components whose containers must be replaced.
+	Recreate Stamps
 	// SeesFiles reports whether a container of an image can mount a path of this host. If it is nil, every path can be
 	// mounted.
 	SeesFiles func(ctx context.Context, path, image string) (bool, error)
@@ -151,6 +154,9 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 		c.lockMountedFiles(ctx, &locked)
 		lock.Components[name] = locked
 	}
+
+	ReadStamps(q.Previous).applyTo(lock)
+	q.Recreate.applyTo(lock)
 
 	for _, c := range append(p.sortedComponents(), p.sourceComponents...) {
 		c.noteMissingVariables()

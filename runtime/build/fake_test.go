@@ -80,6 +80,20 @@ func (e *fakeEngine) Pull(_ context.Context, name, _ string, _ docker.Progress) 
 	return e.pullErr
 }
 
+// PullLatest always finds a newer image.
+func (e *fakeEngine) PullLatest(_ context.Context, name, _ string, _ docker.Progress) (bool, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
+	e.pulls = append(e.pulls, name)
+	if e.pullErr != nil {
+		return false, e.pullErr
+	}
+
+	e.images[name] += "+"
+	return true, nil
+}
+
 func (e *fakeEngine) IsClassic(context.Context) bool { return e.classic }
 
 func (*fakeEngine) Host() string { return "fake" }

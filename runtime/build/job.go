@@ -59,6 +59,12 @@ func (j *job) run(ctx context.Context) (id string, err error) {
 			return "", &docker.BuildError{Line: 1, Reason: "the Dockerfile is empty"}
 		}
 
+		if j.Pull {
+			if err := j.pullLatestBases(ctx); err != nil {
+				return "", err
+			}
+		}
+
 		j.resumeFromKit(ctx)
 
 		if err := j.chooseBases(ctx); err != nil {
@@ -198,9 +204,9 @@ func (j *job) hashInputs(ctx context.Context) (string, error) {
 }
 
 // reuseImage tags the image of an earlier build, marks the job as skipped, and returns the ID of the image. It returns
-// "" if the engine no longer has that image.
+// "" if the engine no longer has that image, or if the build must not use a cache.
 func (j *job) reuseImage(ctx context.Context, previousID string) (id string, err error) {
-	if previousID == "" {
+	if previousID == "" || j.NoCache {
 		return "", nil
 	}
 
