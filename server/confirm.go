@@ -110,7 +110,7 @@ func checkRemoval(ctx context.Context, view deployment.View, volumes bool) error
 
 	err := requireConfirmation(ctx, view.Current().Record, action)
 	if question, ok := err.(*api.Error); ok && question.Is(api.ErrConfirm) {
-		steps, count := removalSteps(ctx, view)
+		steps, count := removalSteps(ctx, view, volumes)
 		return question.WithText("steps", steps).With("stepCount", strconv.Itoa(count))
 	}
 
@@ -118,7 +118,7 @@ func checkRemoval(ctx context.Context, view deployment.View, volumes bool) error
 }
 
 // removalSteps returns a text that lists the steps to remove an application, children first, and the number of steps.
-func removalSteps(ctx context.Context, view deployment.View) (text i18n.Text, count int) {
+func removalSteps(ctx context.Context, view deployment.View, volumes bool) (text i18n.Text, count int) {
 	app, err := view.App(ctx)
 	if err != nil {
 		return i18n.Textf("its instances cannot be listed: %s", err), 0
@@ -140,12 +140,20 @@ func removalSteps(ctx context.Context, view deployment.View) (text i18n.Text, co
 		}
 	}
 
-	warning := i18n.Text("undeploy recipes may delete data, and the disks of removed machines are lost")
-	if !recipes {
-		warning = "no manager runs, so no stop or undeploy recipe does, and the disks of removed machines are lost"
+	count = len(lines) - 1
+	if recipes {
+		lines = append(lines, "the cleanup scripts of the services run, and may delete data")
+	} else {
+		lines = append(lines, "no manager runs, so the stop and cleanup scripts are skipped")
 	}
 
-	return i18n.Join("\n  ", append(lines, warning)...), len(lines) - 1
+	if volumes {
+		lines = append(lines, "the volumes are deleted, with all their data")
+	} else {
+		lines = append(lines, "the volumes are kept; files outside of them are lost")
+	}
+
+	return i18n.Join("\n  ", lines...), count
 }
 
 // isProtected reports whether the environment is protected, according to either the caller or the stored record.

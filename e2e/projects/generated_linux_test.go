@@ -80,7 +80,7 @@ func (p *project) checkEdits(code, manifest string, pages [2]string, offline ...
 	if p.balanced {
 		p.withVisitor(func() { p.expect(p.up(), "no interruption", "add /web-surge") })
 	} else {
-		p.expect(p.up(), fmt.Sprintf("! port %d does not answer until the next /web has started", p.port))
+		p.expect(p.up(), fmt.Sprintf("! port %d does not answer while web is replaced", p.port))
 	}
 	p.expect(p.get("/"), pages[1])
 

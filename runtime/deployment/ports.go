@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/model/services"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -95,12 +96,31 @@ func closedPortNotes(c Plan) (notes []planline.Line) {
 		}
 
 		for _, port := range slices.Sorted(slices.Values(ports)) {
-			notes = append(notes,
-				planline.Warningf("port %d does not answer until the next %s has started", port, path))
+			notes = append(notes, closedPortNote(c.deployedFiles, path, port))
 		}
 	}
 
 	return slices.Compact(notes)
+}
+
+// closedPortNote returns the warning about one port of the machine at a path. It advises a second replica for a service
+// that may be able to have one.
+func closedPortNote(t *template.Template, path string, port uint16) planline.Line {
+	name := path
+	for _, s := range services.Of(t.App).Services {
+		if !slices.ContainsFunc(s.Copies, func(c services.Copy) bool { return c.Machine == path }) {
+			continue
+		}
+
+		name = s.Name
+		spec := t.Images[s.Component]
+		if spec != nil && len(s.Copies) == 1 && services.KindOf(s.Component, spec.Values[image.KeyImage]) == "" {
+			return planline.Warningf("port %d does not answer while %s is replaced; "+
+				"a web service avoids that with: roboconf scale %[2]s=2", port, name)
+		}
+	}
+
+	return planline.Warningf("port %d does not answer while %s is replaced", port, name)
 }
 
 // ForgetPorts discards the ports that are remembered for an application that is not deployed, so that it starts with

@@ -61,7 +61,7 @@ func TestDownKillsAHangingStop(t *testing.T) {
 				began := time.Now()
 
 				wantedState(t, strings.Join(s.Remove(), "\n"),
-					`^waiting for /vm/server \(stopping\); it will be killed after `+
+					`^waiting for server to stop; it will be killed after `+
 						grace.String()+` without progress$`,
 					`^not undeployed cleanly: /vm/server: its recipe took too long$`)
 
@@ -82,7 +82,7 @@ func TestDownWithASilentAgent(t *testing.T) {
 		s.Expect("/vm2")
 		s.Infra.Unplug("/vm2")
 		s.Reach(lifecycle.Problem, "/vm2")
-		wantedState(t, strings.Join(s.Remove(), "\n"), `that do not respond: /vm2$`, `^undeploying 1 instance$`)
+		wantedState(t, strings.Join(s.Remove(), "\n"), `that do not respond: /vm2$`, `^stopping server$`)
 		s.wantRemoved()
 	})
 }

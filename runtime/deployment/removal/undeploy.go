@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/services"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -93,7 +95,11 @@ func (u Undeployment) statuses() []manager.Status {
 
 // EndMachines removes the machines of the application, then deletes the application from the manager.
 func (u Undeployment) EndMachines(ctx context.Context) error {
-	u.Progress.Report("removing machines")
+	if u.Environment == "" || u.HasProxy { // no server is removed
+		u.Progress.Report("cleaning up")
+	} else {
+		u.Progress.Report("removing machines")
+	}
 
 	if err := u.Manager.Shutdown(ctx, u.App); err != nil {
 		return err
@@ -151,7 +157,7 @@ func (u Undeployment) undeploySoftware(ctx context.Context) error {
 		_, _ = u.Manager.Do(ctx, u.App, manager.Cancel{ID: id}) // Most have finished, which is an error here.
 	}
 
-	u.Progress.Report(i18n.Plural(len(tops), "undeploying %d instance", "undeploying %d instances"))
+	u.Progress.Report(i18n.Textf("stopping %s", serviceNames(app, tops)))
 
 	if _, err := u.Manager.Do(ctx, u.App, manager.UndeployAll{Software: true}); err != nil {
 		return err
@@ -233,8 +239,9 @@ func (u Undeployment) awaitProgress(ctx context.Context, pending func(manager.St
 	defer force.Stop()
 
 	hint := time.AfterFunc(hintAfter, func() {
-		u.Progress.Report(i18n.Textf("waiting for %s; it will be killed after %s without progress",
-			u.describePending(pending), time.Duration(grace.Load())))
+		app, _ := u.Manager.App(u.App)
+		u.Progress.Report(i18n.Textf("waiting for %s to stop; it will be killed after %s without progress",
+			serviceNames(app, u.pendingPaths(pending)), time.Duration(grace.Load())))
 	})
 
 	defer hint.Stop()
@@ -255,28 +262,43 @@ func (u Undeployment) awaitProgress(ctx context.Context, pending func(manager.St
 	})
 
 	if within.Err() != nil {
-		return i18n.Errorf("timed out waiting for %s", u.describePending(pending))
+		return i18n.Errorf("timed out waiting for %s", api.Few(u.pendingPaths(pending)))
 	}
 
 	return err
 }
 
-// describePending returns the pending instances with their states.
-func (u Undeployment) describePending(pending func(manager.Status) bool) i18n.Text {
-	var words []i18n.Text
+// pendingPaths returns the paths of the instances that the removal is waiting for.
+func (u Undeployment) pendingPaths(pending func(manager.Status) bool) (paths []string) {
 	all := u.statuses()
 	busy := slices.ContainsFunc(all, func(st manager.Status) bool { return st.State.Transitive() })
 	for _, st := range all {
 		// An agent does one thing at a time, so the other instances only wait for the busy ones.
 		if st.State.Transitive() || (!busy && pending(st)) {
-			words = append(words, i18n.Textf("%s (%s)", st.Path, st.State))
+			paths = append(paths, st.Path)
 		}
 	}
 
-	const limit = 5
-	if more := len(words) - limit; more > 0 {
-		words = append(words[:limit], i18n.Textf("%d more", more))
+	return paths
+}
+
+// serviceNames returns a short list of the services at some paths. A machine keeps its path.
+func serviceNames(app api.App, paths []string) string {
+	if app.Graph == nil { // the manager has already forgotten the application
+		return api.Few(paths)
 	}
 
-	return i18n.Join(", ", words...)
+	all := services.Of(&model.Application{Graph: app.Graph, Instances: app.Instances})
+
+	var names []string
+	for _, name := range paths {
+		if service := all.At(name); service != nil {
+			name = service.Name
+		}
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+
+	return api.Few(names)
 }
