@@ -88,7 +88,7 @@ func subcommand(parent *cobra.Command, word string) *cobra.Command {
 // their name.
 var laterCommands = []string{
 	"class", "config", "exec", "forward", "kit", "deploy", "restart", "stop", "start", "scale", "rollback", "releases",
-	"port", "validate", "simulate", "ps", "port-forward",
+	"port", "validate", "simulate", "ps", "port-forward", "build", "pull", "cp",
 }
 
 // preferFolderOverCommand returns the arguments with "./" before DIR in "roboconf DIR", if DIR is the folder of an

@@ -42,7 +42,7 @@ var variableUses = map[variableUse][]string{
 		"config list", "config get", "secret list", "secret show", "volume list", "backup list", "token list",
 		"dead-letters", "dead-letters list", "dead-letters show", "manage audit", "port",
 	},
-	stayLocal:      {"up", "down"},
+	stayLocal:      {"up", "down", "build", "pull"},
 	requireFlag:    {"destroy"},
 	ignoreVariable: {"sim"},
 }

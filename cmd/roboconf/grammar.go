@@ -19,11 +19,11 @@ import (
 
 // helpGroups are the sections of "help --all", in the order in which users need them. Other commands are listed last.
 var helpGroups = []struct{ title, commands string }{
-	{"Develop:", "init new up down add packages check fmt explain"},
+	{"Develop:", "init new up down build pull add packages check fmt explain"},
 	{"Design and simulate:", "graph inspect sim test what-if calibrate"},
 	{"Deploy:", "env plan diff deploy push releases rollback destroy"},
 	{"Inspect:", "status logs why open port rules drift"},
-	{"Operate:", "restart stop start scale exec run shell forward config secret backup volume image bind"},
+	{"Operate:", "restart stop start scale exec run cp shell forward config secret backup volume image bind"},
 	{"Manage access:", "trust login logout token"},
 	{"Troubleshoot and repair:", "doctor do fault orphans clean give-up dead-letters manage"},
 	{"Learn and teach:", "learn class kit"},

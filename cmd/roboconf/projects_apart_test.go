@@ -54,6 +54,7 @@ var exampleArguments = map[string]string{
 	"backup fetch": "fetched --at staging", "backup key": "--at staging",
 	"dead-letters show": "1", "dead-letters replay": "--all", "dead-letters purge": "--all",
 	"manage backup": "manager.backup", "manage restore": "missing",
+	"cp":        "server:/etc/hostname copied",
 	"token add": "ci", "token remove": "ci",
 }
 

@@ -126,7 +126,7 @@ func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 		why, whatIf, logs, shell, operate.LettersCommand(s, h), operate.FaultCommand(s, h), operate.DoCommand(s, h),
 		operate.RunCommand(s, h), open, access.TokenCommand(s, h), exec, forward, operate.GiveUpCommand(s, h),
 		status, control.RestartCommand(s, h), control.StopCommand(s, h), control.StartCommand(s, h),
-		control.ScaleCommand(s, h),
+		control.ScaleCommand(s, h), operate.CpCommand(s, h),
 		access.PortCommand(s, h),
 	}
 
@@ -149,7 +149,8 @@ func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	h.AcceptApplication(open)
 
 	return slices.Concat(deployed, operating, ofFiles, []*cobra.Command{
-		up.Command(s, h), up.DeployCommand(s, h), up.PushCommand(s, h), up.RollbackCommand(s, h),
+		up.Command(s, h, control.ScaleForUp), up.BuildCommand(s, h), up.PullCommand(s, h),
+		up.DeployCommand(s, h), up.PushCommand(s, h), up.RollbackCommand(s, h),
 		up.PlanCommand(s, h), up.DiffCommand(s, h),
 		projects.InitCommand(s), projects.NewCommand(s), authoring.AddCommand(s), authoring.PackagesCommand(s, h),
 		authoring.ExplainCommand(s), workbench.LearnCommand(s, h), workbench.ClassCommand(s),

@@ -30,7 +30,6 @@ var shortcuts = []shortcut{
 	{typed: "launch", means: "init"},
 	{typed: "watch, dev", means: "up --watch"},
 	{typed: "apply", means: "up -d", inEnvironment: "deploy"},
-	{typed: "build, pull", means: "up --dry-run", inEnvironment: "plan"},
 	{typed: "lint, config validate", means: "check"},
 	{typed: "addons", means: "packages"},
 	{typed: "addons create, addons add", means: "add"},

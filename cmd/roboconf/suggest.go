@@ -35,7 +35,7 @@ var commandSynonyms = []struct{ words, commands string }{
 	{"wait", "status --wait 60s"},
 	{"attach events", "logs -f ..."},
 	{"psql dbshell pg postgres mysql redis redis-cli", "exec SERVICE"},
-	{"cp copy sftp", "exec SERVICE cat FILE, volume export SERVICE FOLDER FILE"},
+	{"copy scp sftp", "cp SERVICE:PATH LOCAL, volume export SERVICE FOLDER FILE"},
 	{"tunnel proxy", "forward SERVICE"},
 	{"domains certs ssl", "env add NAME --on ssh --domain DOMAIN"},
 	{"accept", "do accept rules"},
@@ -63,8 +63,7 @@ var flagSynonyms = map[string][]string{
 var flagsOfOtherCommands = []struct{ commands, flags, instead string }{
 	{"roboconf, up, down", "f file", "init -f FILE"},
 	{"up", "e env at to", "deploy ENVIRONMENT"},
-	{"up", "scale", "scale SERVICE=N"},
-	{"up", "force-recreate", "restart"},
+	{"build, pull", "e env at to d", "plan ENVIRONMENT"},
 	{"config", "services", "status"},
 	{"logs", "r roles ps dyno", "logs SERVICE"},
 }

@@ -76,6 +76,7 @@ type scaler struct {
 
 	dir, environment string
 	force            bool
+	isForUp          bool // the command is roboconf up --scale, which has no --force
 }
 
 func (sc scaler) run(ctx context.Context, args []string) error {
@@ -213,7 +214,7 @@ func (sc scaler) scale(ctx context.Context, counts []count, change *edit.Change,
 
 	var err error
 	if mustDeploy {
-		err = sc.deploy(ctx, counts, change, before)
+		err = sc.deploy(ctx, counts, change, before, func() error { return sc.applyFiles(ctx) })
 	} else {
 		err = sc.act(start, toStart)
 	}
@@ -239,8 +240,18 @@ func (sc scaler) act(a action, services []string) error {
 	return sc.options.run(sc.cmd, sc.streams, d, a, services)
 }
 
-// deploy writes the change and applies the files. It undoes the change unless the deployment has taken it.
-func (sc scaler) deploy(ctx context.Context, counts []count, change *edit.Change, before api.Status) error {
+// applyFiles applies the files as roboconf up -d or roboconf deploy does.
+func (sc scaler) applyFiles(ctx context.Context) error {
+	request := up.Request{Dir: sc.dir, Environment: sc.environment, Yes: sc.yes, Format: sc.format}
+	request.Confirm = sc.cmd.Flag("confirm").Value.String()
+
+	return up.Apply(ctx, sc.streams, sc.host, request)
+}
+
+// deploy writes the change and calls apply. It undoes the change unless the deployment has taken it.
+func (sc scaler) deploy(
+	ctx context.Context, counts []count, change *edit.Change, before api.Status, apply func() error,
+) error {
 	sc.announce(counts, change)
 	if err := sc.confirmCautions(ctx, change.Cautions); err != nil {
 		return err
@@ -250,10 +261,7 @@ func (sc scaler) deploy(ctx context.Context, counts []count, change *edit.Change
 		return err
 	}
 
-	request := up.Request{Dir: sc.dir, Environment: sc.environment, Yes: sc.yes, Format: sc.format}
-	request.Confirm = sc.cmd.Flag("confirm").Value.String()
-
-	err := up.Apply(ctx, sc.streams, sc.host, request)
+	err := apply()
 	if err == nil || len(change.Files) == 0 {
 		return err
 	}
@@ -312,6 +320,11 @@ func (sc scaler) announce(counts []count, change *edit.Change) {
 // confirmCautions asks the user if the change puts data at risk. --yes is not enough for that.
 func (sc scaler) confirmCautions(ctx context.Context, cautions []i18n.Text) error {
 	if len(cautions) > 0 && !sc.force && !cli.CanAsk(sc.streams) {
+		if sc.isForUp {
+			return i18n.Errorf("%s. Nothing was changed. To scale anyway, start the application without --scale, "+
+				"and then use roboconf scale --force", i18n.Join("; ", cautions...))
+		}
+
 		return i18n.Errorf("%s. Nothing was changed. To scale anyway, add --force", i18n.Join("; ", cautions...))
 	}
 

@@ -24,6 +24,8 @@ type Options struct {
 	Source  Source
 	Choices api.Choices
 	Trust   bool // builds may read outside of the project
+	// Recreate holds new stamps for the components whose containers must be replaced.
+	Recreate build.Stamps
 }
 
 // New returns the workflow that applies the files of an application to the deployment d.
@@ -32,6 +34,7 @@ func New(h *reach.Host, d reach.Deployed, o Options) *workflow.Workflow {
 
 	images := imaging.Build{Host: h, To: d, Dir: d.Source, Environment: d.Environment, Choices: o.Choices}
 	images.EnvFiles = o.Source.EnvFiles
+	images.Recreate = o.Recreate
 	p := &project{Source: o.Source, images: images, buildSlot: make(chan struct{}, 1), trust: o.Trust}
 
 	return &workflow.Workflow{

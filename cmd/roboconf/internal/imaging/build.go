@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/roboconf/workbench/model/load"
@@ -15,12 +14,10 @@ import (
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
-	"github.com/roboconf/workbench/internal/sys/online"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/build"
-	"github.com/roboconf/workbench/runtime/build/mirrors"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -34,8 +31,9 @@ type Build struct {
 	To               reach.Deployed // only needed for an environment on one server
 	Dir, Environment string
 	Choices          api.Choices
-	Trust            bool     // builds may read outside of the project
-	EnvFiles         []string // their variables take precedence over .env
+	Trust            bool         // builds may read outside of the project
+	EnvFiles         []string     // their variables take precedence over .env
+	Recreate         build.Stamps // see build.Request.Recreate
 	Progress         func(i18n.Text)
 	Output           func(i18n.Text)                       // see build.Request.Output; it also gets the upload
 	Observer         build.Observer                        // may be nil
@@ -87,6 +85,9 @@ func (b Build) Run(ctx context.Context, t *template.Template) error {
 	}
 
 	engines, builds, err := b.chooseEngine(ctx, root, t.Name)
+	if err == nil && !builds && len(b.Recreate) > 0 {
+		return errRunsNoImages
+	}
 	if err != nil || !builds {
 		return err
 	}
@@ -97,13 +98,7 @@ func (b Build) Run(ctx context.Context, t *template.Template) error {
 	}
 	defer e.Close()
 
-	q := b.newRequest(t)
-	file := deployment.LockPath(root, q.Source, b.Environment)
-	q.Mirrors = mirrors.ThisHost()
-	q.Cache = filepath.Dir(file)
-	q.Online = online.Any
-	q.Previous = file
-
+	q := b.newEngineRequest(root, t)
 	if b.Environment == "" {
 		q.SeesFiles = e.CanMountPath
 	} else if to, err := environment.Read(b.Dir, b.Environment); err == nil { // chooseEngine has reported errors
@@ -119,7 +114,7 @@ func (b Build) Run(ctx context.Context, t *template.Template) error {
 		return err
 	}
 
-	return build.Write(file, lock)
+	return build.Write(q.Previous, lock)
 }
 
 // needsLock reports whether an application has images or env files, which a lock file records.

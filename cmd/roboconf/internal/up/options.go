@@ -71,6 +71,10 @@ type labOptions struct {
 	scenario, broker   string
 	reports, reportsTo string
 	heartbeat, grace   time.Duration
+
+	recreate bool
+	counts   []string // the values of --scale
+	scale    ScaleFunc
 }
 
 // EventsVariable is the environment variable that turns --events on.
@@ -150,6 +154,8 @@ func (o options) validateLab() error {
 	switch {
 	case o.request.Digest != "" && lab.scenario != "":
 		return i18n.Errorf("--apply and --scenario cannot be used together")
+	case lab.recreate && (o.dryRun || o.request.Digest != "" || lab.scenario != ""):
+		return i18n.Errorf("--force-recreate cannot be used with --dry-run, --apply or --scenario")
 	case o.until != "" && lab.watch:
 		return i18n.Errorf("--watch stays in the foreground, so it cannot be used with -d or --until")
 	case o.request.AtOnce && (lab.watch || lab.scenario != ""):

@@ -18,6 +18,19 @@ type Request struct {
 	Format      string // text or json; "" is text
 }
 
+// Scaling is the request of roboconf up --scale.
+type Scaling struct {
+	Dir    string
+	Counts []string // as SERVICE=N
+	DryRun bool
+	Format string
+	// Apply runs the rest of the command, once the model has the counts.
+	Apply func() error
+}
+
+// ScaleFunc writes numbers of replicas into the model, and calls Scaling.Apply unless it is a dry run.
+type ScaleFunc func(context.Context, cli.Streams, *reach.Host, Scaling) error
+
 // Apply applies the files of an application and waits for the result, as roboconf up -d or roboconf deploy does. It
 // returns cli.ErrRefused if the user declines the plan.
 func Apply(ctx context.Context, s cli.Streams, h *reach.Host, q Request) error {

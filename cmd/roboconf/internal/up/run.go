@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/build"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/server"
@@ -36,6 +37,7 @@ type runner struct {
 
 	change  *workflow.Change
 	watcher *workflow.Watcher // nil without --watch
+	stamps  build.Stamps      // nil without --force-recreate
 
 	// question replaces the usual question about a plan, unless it is empty.
 	question i18n.Text
@@ -62,7 +64,7 @@ type runner struct {
 
 // run checks the files, connects to the deployment of the application in dir, and then shows the plan, applies the
 // files or plays the scenario.
-func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error) {
+func (o options) run(ctx context.Context, s cli.Streams, dir string) error {
 	if err := o.validate(); err != nil {
 		return err
 	}
@@ -78,6 +80,21 @@ func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error)
 		return err
 	}
 
+	apply := func() error { return r.connectAndRun(ctx, dir) }
+	if r.lab.recreate {
+		apply = func() error { return r.runRecreating(ctx, dir) }
+	}
+
+	if len(r.lab.counts) == 0 {
+		return apply()
+	}
+
+	scaling := Scaling{Dir: dir, Counts: r.lab.counts, DryRun: r.dryRun, Format: r.output.format, Apply: apply}
+	return r.lab.scale(ctx, r.streams, r.host, scaling)
+}
+
+// connectAndRun implements run for files that have been checked.
+func (r *runner) connectAndRun(ctx context.Context, dir string) (err error) {
 	local, disconnect, err := r.connect(dir)
 	if err != nil {
 		return err
@@ -96,7 +113,7 @@ func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error)
 		return i18n.Errorf("--scenario needs the folder of an application whose manager runs on this host")
 	}
 
-	if r.out.recorder, err = newRecorder(r.output.trace, s.Language()); err != nil {
+	if r.out.recorder, err = newRecorder(r.output.trace, r.streams.Language()); err != nil {
 		return err
 	}
 
@@ -179,7 +196,9 @@ func (r *runner) attach(d reach.Deployed) {
 	r.client = d.Client
 	r.source.Dir = d.Source
 	r.out.selector = r.selector(d.Source)
-	r.workflow = flow.New(r.host, d, flow.Options{Source: r.source, Choices: r.request.Choices, Trust: r.consent.trust})
+	r.workflow = flow.New(r.host, d, flow.Options{
+		Source: r.source, Choices: r.request.Choices, Trust: r.consent.trust, Recreate: r.stamps,
+	})
 }
 
 // buildAndRun builds the images, and then applies the files or plays the scenario.

@@ -20,8 +20,9 @@ import (
 )
 
 // Command returns roboconf up.
-func Command(s cli.Streams, h *reach.Host) *cobra.Command {
+func Command(s cli.Streams, h *reach.Host, scale ScaleFunc) *cobra.Command {
 	o := newOptions(h)
+	o.lab.scale = scale
 	detach := false
 
 	cmd := &cobra.Command{
@@ -70,6 +71,10 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd.Flags().StringArrayVar(&o.source.Profiles, "profile", nil, "also start the services of this Compose profile")
 	cmd.Flags().StringArrayVar(&o.source.EnvFiles, "env-file", nil, "read the variables of the Compose file from this file")
 	cmd.Flags().BoolVar(&o.request.NoDeps, "no-deps", false, "do not start or update the services that SERVICE needs")
+	cmd.Flags().StringArrayVar(&o.lab.counts, "scale", nil,
+		"first set a number of replicas in the model, as roboconf scale does: SERVICE=N")
+	cmd.Flags().BoolVar(&o.lab.recreate, "force-recreate", false,
+		"replace the containers even if nothing has changed; volumes are kept")
 	o.addPlanFlags(cmd)
 	o.addOutputFlags(cmd)
 	o.addLabFlags(cmd)
