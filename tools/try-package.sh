@@ -55,7 +55,7 @@ has() { grep -F -e "$1" >/dev/null; } # reads to the end, so that the writer is 
 roboconf --version | has " v$1 "
 roboconf-agent --version | has "v$1"
 find /usr/lib/roboconf -type f -executable | has /roboconf-agent
-zcat /usr/share/man/man1/roboconf-up.1.gz | has 'Run an application on this host'
+zcat /usr/share/man/man1/roboconf-up.1.gz | has 'Start or update the application on this computer'
 zcat /usr/share/man/man8/roboconf-agent.8.gz | has 'roboconf-agent'
 has __complete </usr/share/bash-completion/completions/roboconf
 has __complete </usr/share/zsh/vendor-completions/_roboconf
