@@ -29,6 +29,15 @@ func TestEveryCommandIsInAGroupOfTheHelp(t *testing.T) {
 	}
 }
 
+func TestCommandsThatTakeServicesCompleteThem(t *testing.T) {
+	for _, cmd := range allCommands(rootCommand(cli.Streams{}, newHost(nil))) {
+		takesServices := strings.Contains(cmd.Use, "SERVICE") && cmd.Name() != "init" // init takes names of packages
+		if takesServices && cmd.ValidArgsFunction == nil {
+			t.Errorf("%s does not complete the names of services", cmd.CommandPath())
+		}
+	}
+}
+
 // Mistakes in the arguments are told before anything is looked for.
 func TestWrongArgumentsOfCloudCommands(t *testing.T) {
 	for _, tt := range []struct{ args, want string }{

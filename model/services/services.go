@@ -82,6 +82,17 @@ func (m *Map) Named(name string) *Service {
 	return nil
 }
 
+// BalancersOf returns the names of the load balancers that forward requests to a service.
+func (m *Map) BalancersOf(name string) (balancers []string) {
+	for _, d := range m.Dependencies {
+		if d.To == name && slices.Contains(d.Prefixes, backendPrefix) {
+			balancers = append(balancers, d.From)
+		}
+	}
+
+	return balancers
+}
+
 // At returns the service of which the instance at path is a replica or a part, or nil for a machine.
 func (m *Map) At(path string) *Service {
 	if k, ok := m.byPath[path]; ok {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/names"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
@@ -23,12 +24,15 @@ import (
 func showSecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var site, at string
 	cmd := &cobra.Command{
-		Use:   "show [PATH [VARIABLE]]",
-		Short: "Print a password that was generated for an instance",
-		Long: "Prints the value of a variable that is declared with random[secret]. Without arguments, lists the instances and\n" +
-			"variables that have one, without the values. It also works after down, as long as the data are kept.",
-		Example: "  roboconf secret show\n  roboconf secret show /postgresql/server/shop -e staging",
-		Args:    cli.MaximumNArgs(2),
+		Use:   "show [SERVICE [VARIABLE]]",
+		Short: "Print a password that was generated for a service",
+		Long: "Prints a password that Roboconf has generated, such as that of a database. Without arguments, it lists " +
+			"the generated passwords without their values. If a service has several, name one by its path in that " +
+			"list. It also works after roboconf down, as long as the volumes are kept.",
+		Example: "  roboconf secret show\n  roboconf secret show postgresql\n" +
+			"  roboconf secret show /postgresql/server/shop -e staging",
+		Args:              cli.MaximumNArgs(2),
+		ValidArgsFunction: names.CompleteFirst(h),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			named := site
 			if at != "" {
@@ -50,7 +54,14 @@ func showSecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 
-			return showSecret(s, all, args)
+			var st api.Status
+			if len(args) > 0 && !strings.HasPrefix(args[0], "/") {
+				if st, err = d.Status(cmd.Context()); err != nil { // the passwords outlast the deployment
+					st = names.FromFiles(d.Source)
+				}
+			}
+
+			return showSecret(s, st, all, args)
 		},
 	}
 
@@ -62,8 +73,8 @@ func showSecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 }
 
 // showSecret prints the value of the generated secret that the arguments select. Without arguments, it lists the paths
-// and names that can be selected.
-func showSecret(s cli.Streams, all []api.GeneratedSecret, args []string) error {
+// and names that can be selected. st has the services that the first argument may name.
+func showSecret(s cli.Streams, st api.Status, all []api.GeneratedSecret, args []string) error {
 	const none i18n.Text = "no secret was generated; that happens at the first recipe that needs one"
 
 	if len(args) == 0 {
@@ -78,8 +89,9 @@ func showSecret(s cli.Streams, all []api.GeneratedSecret, args []string) error {
 		return nil
 	}
 
+	paths := pathsOf(st, args[0])
 	found := slices.DeleteFunc(slices.Clone(all), func(g api.GeneratedSecret) bool {
-		return g.Path != args[0] || (len(args) > 1 && g.Name != args[1])
+		return !slices.Contains(paths, g.Path) || (len(args) > 1 && g.Name != args[1])
 	})
 	switch what := shellword.Join(args...); {
 	case len(all) == 0:
@@ -92,6 +104,29 @@ func showSecret(s cli.Streams, all []api.GeneratedSecret, args []string) error {
 
 	_, err := fmt.Fprintln(s.Out, found[0].Value)
 	return err
+}
+
+// pathsOf returns the paths whose secrets a word selects. A service includes what runs on it, such as the databases of
+// a server. A path only selects itself.
+func pathsOf(st api.Status, word string) (paths []string) {
+	if strings.HasPrefix(word, "/") {
+		return []string{word}
+	}
+
+	instances, _ := names.Instances(st, word) // for an unknown word, the caller lists the secrets
+	if service, found := names.Service(st, word); found {
+		instances = nil
+		for _, replica := range service.Replicas {
+			instances = append(instances, replica.Instance)
+			instances = append(instances, replica.Parts...)
+		}
+	}
+
+	for _, i := range instances {
+		paths = append(paths, i.Path)
+	}
+
+	return paths
 }
 
 func secretNames(list []api.GeneratedSecret) (lines []string) {

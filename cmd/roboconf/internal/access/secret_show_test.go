@@ -17,6 +17,12 @@ func TestShowSecret(t *testing.T) {
 		{Path: "/db/shop", Name: "password", Value: "THREE"},
 	}
 
+	st := api.Status{Instances: []api.Instance{
+		{Path: "/db", ServiceName: "postgresql", Replica: "/db"},
+		{Path: "/db/a b", ServiceName: "postgresql", Replica: "/db"},
+		{Path: "/db/shop", ServiceName: "postgresql", Replica: "/db"},
+	}}
+
 	const ofShop = "\n  /db/shop admin\n  /db/shop password"
 	for _, tt := range []struct {
 		args     []string
@@ -25,6 +31,10 @@ func TestShowSecret(t *testing.T) {
 		{nil, "'/db/a b' password\n/db/shop admin\n/db/shop password\n", ""},
 		{[]string{"/db/a b"}, "ONE\n", ""},
 		{[]string{"/db/shop", "password"}, "THREE\n", ""},
+		{[]string{"postgresql", "admin"}, "TWO\n", ""},
+		{[]string{"shop", "password"}, "THREE\n", ""},
+		{[]string{"postgresql"}, "", "postgresql has several secrets; name one:\n  '/db/a b' password" + ofShop},
+		{[]string{"web"}, "", "web has no generated secret; there are:\n  '/db/a b' password" + ofShop},
 		{[]string{"/db/shop"}, "", "/db/shop has several secrets; name one:" + ofShop},
 		{
 			[]string{"/db/shop", "key"},
@@ -34,7 +44,7 @@ func TestShowSecret(t *testing.T) {
 	} {
 		var out strings.Builder
 		failure := ""
-		if err := showSecret(cli.Streams{Out: &out}, all, tt.args); err != nil {
+		if err := showSecret(cli.Streams{Out: &out}, st, all, tt.args); err != nil {
 			failure = err.Error()
 		}
 

@@ -37,6 +37,27 @@ func CompleteFirst(h *reach.Host) cobra.CompletionFunc {
 	}
 }
 
+// CompleteLocation returns a function that completes SERVICE: in an argument that may also be a local file. The shell
+// completes files if no service matches.
+func CompleteLocation(h *reach.Host) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
+		if typed == "" || strings.ContainsAny(typed, "/:") {
+			return nil, cobra.ShellCompDirectiveDefault
+		}
+
+		var list []string
+		for _, name := range completions(statusToComplete(cmd, h), nil, typed) {
+			list = append(list, name+":")
+		}
+
+		if len(list) == 0 {
+			return nil, cobra.ShellCompDirectiveDefault
+		}
+
+		return list, cobra.ShellCompDirectiveNoSpace
+	}
+}
+
 // CompletePhrase returns a function that completes one of the verbs, and then a service.
 func CompletePhrase(h *reach.Host, verbs []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -62,6 +63,27 @@ func Machines(st api.Status, word string) ([]string, error) {
 	}
 
 	return paths, nil
+}
+
+// OnlyMachine is like Machines, for a command that acts on one machine. If there are several, its error lists the
+// replicas to choose from.
+func OnlyMachine(st api.Status, word string) (string, error) {
+	paths, err := Machines(st, word)
+	if err != nil {
+		return "", err
+	}
+
+	if len(paths) == 1 {
+		return paths[0], nil
+	}
+
+	targets, _ := Targets(st, word) // Machines has found them
+	var labels []string
+	for _, i := range targets {
+		labels = append(labels, Label(st, i.Path))
+	}
+
+	return "", i18n.Errorf("%s is ambiguous; use one of: %s", word, strings.Join(labels, ", "))
 }
 
 // Phrase is an operation, a fault or a line of a scenario that has a name where its grammar needs a path, such as

@@ -41,7 +41,8 @@ func CpCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Long:  cpHelp,
 		Example: "  roboconf cp web:/app/report.csv .\n  roboconf cp ./fixtures web:/tmp\n" +
 			"  roboconf cp -e prod web:/var/log/app ./logs",
-		Args: cli.ExactArgs(2),
+		Args:              cli.ExactArgs(2),
+		ValidArgsFunction: names.CompleteLocation(h),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.run(cmd.Context(), h, parseLocation(args[0]), parseLocation(args[1]))
 		},

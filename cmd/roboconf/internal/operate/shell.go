@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/signal"
 	"slices"
-	"strings"
 
 	uv "github.com/charmbracelet/ultraviolet"
 	"github.com/charmbracelet/x/term"
@@ -114,15 +113,7 @@ func onlyMachineOf(ctx context.Context, d reach.Deployed, word string) (string, 
 		return "/" + word, nil
 	}
 
-	paths, err := names.Machines(st, word)
-	if err != nil {
-		return "", err
-	}
-	if len(paths) > 1 {
-		return "", i18n.Errorf("%s is ambiguous; use one of: %s", word, strings.Join(paths, ", "))
-	}
-
-	return paths[0], nil
+	return names.OnlyMachine(st, word)
 }
 
 // terminalSize returns the size of the user's terminal. It returns the zero size unless both input and output are a

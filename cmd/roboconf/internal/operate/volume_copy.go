@@ -13,6 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/names"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/i18n"
@@ -38,18 +39,20 @@ type folderScript func(script string, in io.Reader, out io.Writer) (exit int, er
 func volumeCopyCommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	list := []*cobra.Command{
 		setUpFolderCommand(s, h, exportFolder, &cobra.Command{
-			Use:   "export MACHINE FOLDER FILE",
-			Short: "Copy a folder of a machine to a file",
-			Long: "Writes a folder of a machine to FILE, as a tar archive with gzip. Only a complete one replaces FILE.\n" +
-				"Nothing is paused, so export the dumps of a database, not the files that it has open.",
-			Example: "  roboconf volume export -e prod /postgresql /var/backups/postgresql db.tgz",
+			Use:   "export SERVICE FOLDER FILE",
+			Short: "Copy a folder of a service to a file",
+			Long: "Writes a folder of a service to FILE, as a compressed tar archive. FILE is only replaced once the " +
+				"archive is complete. The service keeps running, so export the dumps of a database, and not the " +
+				"files that it has open.",
+			Example: "  roboconf volume export -e prod postgresql /var/backups/postgresql db.tgz",
 		}),
 		setUpFolderCommand(s, h, importFolder, &cobra.Command{
-			Use:   "import MACHINE FOLDER FILE",
-			Short: "Add the files of an export to a folder of a machine",
-			Long: "Adds the files of an export to a folder of a machine. It replaces no file or folder that is there.\n" +
-				"Exit code: 0 all are there, 1 some exist with another content, 2 the command failed.",
-			Example: "  roboconf volume import -e prod /postgresql /var/backups/postgresql db.tgz",
+			Use:   "import SERVICE FOLDER FILE",
+			Short: "Add the files of an export to a folder of a service",
+			Long: "Adds the files of an export to a folder of a service. Existing files are never replaced.\n\n" +
+				"Exit code: 0 if all files are imported, 1 if some already exist with different content, 2 if the " +
+				"command failed.",
+			Example: "  roboconf volume import -e prod postgresql /var/backups/postgresql db.tgz",
 		}),
 	}
 
@@ -57,12 +60,20 @@ func volumeCopyCommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	return list
 }
 
-// setUpFolderCommand adds the arguments MACHINE FOLDER FILE to cmd, makes it call do with them, and returns cmd.
+// setUpFolderCommand adds the arguments SERVICE FOLDER FILE to cmd, makes it call do with them, and returns cmd.
 func setUpFolderCommand(
 	s cli.Streams, h *reach.Host, do func(cli.Streams, folderScript, string) error, cmd *cobra.Command,
 ) *cobra.Command {
 	named := cmd.Flags().String("site", "", appdir.SiteUsage)
 	cmd.Args = cli.ExactArgs(3)
+	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+		if len(args) == 2 { // FILE
+			return nil, cobra.ShellCompDirectiveDefault
+		}
+
+		return names.CompleteFirst(h)(cmd, args, typed)
+	}
+
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if !path.IsAbs(args[1]) {
 			return i18n.Errorf("%q is no absolute path: name a folder of machine.volumes", args[1])
