@@ -31,7 +31,8 @@ const (
 	RolledBack                   // the release has failed, and the previous one is running
 	// RollbackFailed means that the release has failed, and that the previous one does not run either.
 	RollbackFailed
-	Replaced // another release has taken its place before it was finished
+	Replaced  // another release has taken its place before it was finished
+	PageFails // every service is running, but the home page has become a server error
 )
 
 // Outcome is the end of a release.
@@ -41,8 +42,10 @@ type Outcome struct {
 	Status  api.Status // the status at the end
 	// Failed is the status at the time of the failure, if a rollback has followed.
 	Failed *api.Status
-	// Reason is the manager's explanation for RollbackFailed and Replaced. It may be empty.
+	// Reason explains RollbackFailed, Replaced and PageFails. It may be empty.
 	Reason i18n.Text
+	// Warning says what is wrong with the home page after a release that has succeeded, or is empty.
+	Warning i18n.Text
 }
 
 // Succeeded reports whether the release has reached its goal.
@@ -97,7 +100,11 @@ func (w *Workflow) follow(ctx context.Context, release int, goal Goal, observe O
 	}
 
 	var err error
-	outcome.Status, err = w.Client.Status(ctx)
+	if outcome.Status, err = w.Client.Status(ctx); err != nil {
+		return outcome, err
+	}
+
+	err = w.checkPage(ctx, &outcome)
 	return outcome, err
 }
 

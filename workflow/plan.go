@@ -21,6 +21,7 @@ type Proposal struct {
 	ChangedFiles []string
 
 	protected bool // see Destination.Protected
+	page      pageState
 }
 
 // Refusal returns the reason why the plan cannot be applied, or nil if it can.
@@ -111,6 +112,8 @@ func (w *Workflow) propose(ctx context.Context, q Request, observe Observer) (Pr
 	if q.Brief && !q.Back && !p.New && !p.Empty {
 		work.Go(func() { p.ChangedFiles = w.changedFiles(ctx, fetched.Digest) })
 	}
+
+	work.Go(func() { p.page = w.pageBefore(ctx, q, fetched) })
 
 	rehearsal := w.rehearse(ctx, q, fetched)
 	work.Wait()

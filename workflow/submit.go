@@ -84,7 +84,10 @@ func (w *Workflow) submit(
 		}
 	}
 
-	return w.post(approval.AddTo(ctx, p), q, observe)
+	receipt, err := w.post(approval.AddTo(ctx, p), q, observe)
+	w.pendingCheck.Store(&pageCheck{release: receipt.Release, before: p.page})
+
+	return receipt, err
 }
 
 // collectAnswers asks for the permissions, secrets and volume copies that a plan needs, and adds the answers to q.

@@ -15,6 +15,7 @@ package workflow
 
 import (
 	"context"
+	"sync/atomic"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/present"
@@ -27,6 +28,10 @@ type Workflow struct {
 	Client      *client.Client
 	Destination Destination
 	Project     Project
+	// RequestPage is set if the application runs on this computer, so that its home page can be checked after an update.
+	RequestPage PageRequester
+
+	pendingCheck atomic.Pointer[pageCheck]
 }
 
 // Destination is the lab or the environment that receives the files.

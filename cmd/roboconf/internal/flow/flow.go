@@ -37,7 +37,7 @@ func New(h *reach.Host, d reach.Deployed, o Options) *workflow.Workflow {
 	images.Recreate = o.Recreate
 	p := &project{Source: o.Source, images: images, buildSlot: make(chan struct{}, 1), trust: o.Trust}
 
-	return &workflow.Workflow{
+	w := &workflow.Workflow{
 		Client:  d.Client,
 		Project: p,
 		Destination: workflow.Destination{
@@ -46,6 +46,12 @@ func New(h *reach.Host, d reach.Deployed, o Options) *workflow.Workflow {
 			Protected:   d.Environment != "" && environment.IsProtected(d.Source, d.Environment),
 		},
 	}
+
+	if d.Remote == nil && d.Manager == nil {
+		w.RequestPage = requestPage
+	}
+
+	return w
 }
 
 // project implements workflow.Project with the container engine and the secrets of this host.

@@ -215,6 +215,10 @@ func (l *eventLog) showOutcome(o workflow.Outcome) {
 		l.awaitPrinted(o.Status.Revision)
 	}
 
+	if o.Warning != "" {
+		l.out.notify(o.Warning)
+	}
+
 	switch o.Result {
 	case workflow.Running, workflow.RolledBack:
 		l.showStarted(o.Status)

@@ -36,7 +36,7 @@ func (v *serviceView) finish(o workflow.Outcome) {
 
 	switch {
 	case v.board == nil: // the rows were printed when the rollback began
-	case o.Succeeded():
+	case o.Succeeded(), o.Result == workflow.PageFails:
 		v.board.Succeed(o.Status, time.Now())
 		v.printResults()
 	case o.Failed != nil:
@@ -59,6 +59,9 @@ func (v *serviceView) printOutcome(o workflow.Outcome) {
 	case workflow.Running, workflow.RolledOut:
 		v.printSuccess(o)
 		return
+
+	case workflow.PageFails:
+		v.printFailingPage(o)
 
 	case workflow.Replaced:
 		v.out.printWrapped("", i18n.Textf("This release did not finish: %s", o.Reason))
@@ -89,6 +92,10 @@ func (v *serviceView) printSuccess(o workflow.Outcome) {
 
 	if (v.isOlderCommand || v.hasUntilFlag) && v.out.terminal == nil { // scripts for earlier versions look for this line
 		v.out.notify("%s: %s", st.Name, display.StartedCount(st))
+	}
+
+	if o.Warning != "" {
+		v.printSigned("!", o.Warning)
 	}
 
 	switch {
@@ -125,6 +132,15 @@ func (v *serviceView) printSuccess(o workflow.Outcome) {
 	if p.New && st.Environment == "" && v.until != "" {
 		v.out.notify("Logs: %s    Stop: %s", v.out.selector.CommandWith("logs", "-f"), v.out.selector.Removal())
 	}
+}
+
+// printFailingPage prints the end of an update whose services all run, but whose home page no longer works.
+func (v *serviceView) printFailingPage(o workflow.Outcome) {
+	v.printSigned("!", o.Reason)
+	v.out.print("Update failed, and was not rolled back.")
+	v.out.notify("Logs: %s    To undo: %s", v.out.selector.CommandWith("logs", "--tail 20"),
+		v.out.selector.Command("rollback"))
+	v.out.notify("To roll such updates back automatically, add a health check for that page.")
 }
 
 // printLabAddress prints that a lab is running, and on which ports.

@@ -1,0 +1,97 @@
+package workflow_test
+
+import (
+	"cmp"
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/workflow"
+)
+
+// noAnswer stands for a request that fails.
+const noAnswer = 0
+
+func TestHomePageDecidesAboutAnUpdate(t *testing.T) {
+	const local = "http://127.0.0.1:8000/"
+
+	tests := map[string]struct {
+		before, after int
+		recoversAfter time.Duration // if set, the page works again this long after the update
+		endpoint      string
+		edit          func(*api.Plan)
+		live          bool
+
+		want      workflow.Result
+		warns     bool
+		unvisited bool
+	}{
+		"it still works":           {before: 200, after: 200, want: workflow.Running},
+		"there is no home page":    {before: 404, after: 404, want: workflow.Running},
+		"it has become an error":   {before: 200, after: 500, want: workflow.PageFails},
+		"a missing page now fails": {before: 404, after: 500, want: workflow.PageFails},
+		"it was already an error":  {before: 500, after: 500, want: workflow.Running, warns: true},
+		"it is repaired":           {before: 500, after: 200, want: workflow.Running},
+		"errors during the start":  {before: 200, after: 500, recoversAfter: 3 * time.Second, want: workflow.Running},
+		"a slow start":             {before: 200, after: noAnswer, recoversAfter: 9 * time.Second, want: workflow.Running},
+		"it stays silent":          {before: 200, after: noAnswer, want: workflow.Running, warns: true},
+		"a proxy gets no answer":   {before: 200, after: 502, want: workflow.Running, warns: true},
+		"it never spoke HTTP":      {before: noAnswer, after: noAnswer, want: workflow.Running},
+
+		"another host": {endpoint: "http://192.0.2.1/", want: workflow.Running, unvisited: true},
+		"first start":  {edit: isNew, want: workflow.Running, unvisited: true},
+		"no change":    {edit: isEmpty, want: workflow.Running, unvisited: true},
+		"live reload":  {live: true, want: workflow.Running, unvisited: true},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				plan := update("p")
+				if test.edit != nil {
+					test.edit(&plan)
+				}
+
+				w := newWorld(t, plan)
+				w.status.Endpoint = cmp.Or(test.endpoint, local)
+
+				status := test.before
+				requests := 0
+				began := time.Now()
+				w.workflow.RequestPage = func(context.Context, string) (int, error) {
+					requests++
+
+					switch {
+					case test.recoversAfter != 0 && time.Since(began) >= test.recoversAfter:
+						return 200, nil
+					case status == noAnswer:
+						return 0, errBroken
+					}
+
+					return status, nil
+				}
+
+				receipt, err := w.change(workflow.Request{PlanQuery: api.PlanQuery{Live: test.live}})
+				if err != nil {
+					t.Fatal(err)
+				}
+
+				status = test.after
+				got, err := w.workflow.Follow(t.Context(), receipt.Release, workflow.UntilRunning, w.observe)
+				if err != nil || got.Result != test.want || (got.Warning != "") != test.warns {
+					t.Errorf("got the result %d with the warning %q and the error %v", got.Result, got.Warning, err)
+				}
+
+				if fails := got.Err() != nil; fails != (test.want == workflow.PageFails) {
+					t.Errorf("the error of the outcome is %v", got.Err())
+				}
+
+				if (requests == 0) != test.unvisited {
+					t.Errorf("the page got %d requests", requests)
+				}
+			})
+		})
+	}
+}
