@@ -50,6 +50,7 @@ type options struct {
 // consent says what the user has allowed with flags, and whether the plan needs a question.
 type consent struct {
 	ask         bool // a plan with steps must be approved in a terminal
+	askOnLoss   bool // even without ask, a terminal is asked about a plan that can lose data
 	confirmed   bool // the user has given the name of the environment in advance
 	trust       bool
 	copyVolumes bool

@@ -26,7 +26,7 @@ type questions struct{ *runner }
 // Approve asks whether to apply a plan, unless a flag has approved it. It returns cli.ErrRefused if the user declines.
 func (q questions) Approve(ctx context.Context, p workflow.Proposal) (workflow.Approval, error) {
 	if !q.consent.ask {
-		return workflow.Approval{Confirmed: q.consent.confirmed}, nil
+		return workflow.Approval{Confirmed: q.consent.confirmed}, q.confirmLoss(ctx, p)
 	}
 
 	in, isFile := q.streams.In.(*os.File)
@@ -52,6 +52,21 @@ func (q questions) Approve(ctx context.Context, p workflow.Proposal) (workflow.A
 	}
 
 	return workflow.Approval{Confirmed: true}, nil
+}
+
+// confirmLoss returns cli.ErrRefused if a plan can lose data, and the user in the terminal does not want that.
+func (q questions) confirmLoss(ctx context.Context, p workflow.Proposal) error {
+	if !q.consent.askOnLoss || !p.LosesData || !cli.CanAsk(q.streams) {
+		return nil
+	}
+
+	question := i18n.Textf("%s [y/N] ", i18n.Text("This can lose data. Continue?"))
+	answer, err := q.out.ask(ctx, cli.TerminalOf(q.streams.In), question, q.managerExited)
+	if err == nil && !cli.IsYes(answer) {
+		return cli.ErrRefused
+	}
+
+	return err
 }
 
 // approvalQuestion returns the prompt that asks whether to apply a plan. A rollback has a question of its own.

@@ -24,6 +24,7 @@ func Command(s cli.Streams, h *reach.Host, scale ScaleFunc) *cobra.Command {
 	o := newOptions(h)
 	o.lab.scale = scale
 	detach := false
+	yes := false
 
 	cmd := &cobra.Command{
 		Use:   "up [DIR] [SERVICE...]",
@@ -47,6 +48,7 @@ func Command(s cli.Streams, h *reach.Host, scale ScaleFunc) *cobra.Command {
 		ValidArgsFunction: names.Complete(h),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.hasUntilFlag = o.until != ""
+			o.consent.askOnLoss = !yes && !o.hasUntilFlag // scripts for earlier versions expect no question
 			if detach {
 				o.until = "started"
 			}
@@ -75,6 +77,7 @@ func Command(s cli.Streams, h *reach.Host, scale ScaleFunc) *cobra.Command {
 		"first set a number of replicas in the model, as roboconf scale does: SERVICE=N")
 	cmd.Flags().BoolVar(&o.lab.recreate, "force-recreate", false,
 		"replace the containers even if nothing has changed; volumes are kept")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before an update that can lose data")
 	o.addPlanFlags(cmd)
 	o.addOutputFlags(cmd)
 	o.addLabFlags(cmd)
@@ -111,9 +114,8 @@ func addComposeFlags(cmd *cobra.Command, detach *bool) {
 	cmd.Flags().BoolVar(detach, "wait", false, "same as -d")
 	cmd.Flags().Bool("build", false, "no effect: images are always built if their files have changed")
 	cmd.Flags().Bool("remove-orphans", false, "no effect: services that have left the files are always removed")
-	cmd.Flags().BoolP("yes", "y", false, "no effect: a local update needs no confirmation")
 
-	for _, name := range []string{"wait", "build", "remove-orphans", "yes"} {
+	for _, name := range []string{"wait", "build", "remove-orphans"} {
 		cmd.Flags().Lookup(name).Hidden = true
 	}
 }
