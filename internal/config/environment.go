@@ -91,8 +91,6 @@ func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 		return e, nil
 	}
 
-	e.checkWithoutServer()
-
 	// The keys of these maps are target names.
 	handlers := map[string]string{}
 	joining := map[string]bool{}
@@ -102,6 +100,7 @@ func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 		}
 	}
 
+	e.checkWithoutServer(handlers[e.Targets[""]] == dockerHandler)
 	e.checkHandlers(entries, handlers, joining)
 	return e, nil
 }

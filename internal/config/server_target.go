@@ -10,13 +10,15 @@ import (
 )
 
 // checkWithoutServer adds a finding for each one-server key in an environment that does not set one-server.
-func (e Environment) checkWithoutServer() {
+// onEngine says whether its machines are containers of one engine.
+func (e Environment) checkWithoutServer(onEngine bool) {
 	if e.Wrong(targetkeys.OneServer) || e.Misspelt(targetkeys.OneServer) {
 		return
 	}
 
 	for _, entry := range e.File.Entries {
-		if IsServerKey(entry.Key) && entry.Key != targetkeys.OneServer && e.isInEffect(entry) {
+		isAllowed := entry.Key == targetkeys.OneServer || (onEngine && entry.Key == targetkeys.WebCheck)
+		if IsServerKey(entry.Key) && !isAllowed && e.isInEffect(entry) {
 			e.Refuse(entry, diag.Say("it needs the line one-server = true"))
 		}
 	}

@@ -90,10 +90,17 @@ func (h Handle) completeTemplate(t *template.Template, dir string) (*template.Te
 	t, err := applyEnvironment(t, dir, h.Environment)
 	if err != nil {
 		return t, err
-	} else if target.OnOneServer(h.Target) && h.runsImages() {
+	}
+
+	if target.OnOneServer(h.Target) && h.runsImages() {
 		return h.completeForServer(t, dir)
 	}
-	return h.withImages(t, dir)
+
+	if t, err = h.withImages(t, dir); err != nil {
+		return nil, err
+	}
+
+	return h.withPageChecks(t, dir)
 }
 
 // withImages returns the template with the images of the last build of the files in dir. It fails if a needed image was

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api/visit"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/deployment/website"
+	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/ingress"
@@ -60,6 +61,21 @@ func (h Handle) completeForServer(t *template.Template, dir string) (*template.T
 	t, err = settings.Apply(t)
 	if err != nil {
 		return nil, refusal(err)
+	}
+
+	return t, nil
+}
+
+// withPageChecks applies web.check of an environment that has no proxy.
+func (h Handle) withPageChecks(t *template.Template, dir string) (*template.Template, error) {
+	changes, err := environment.ReadChanges(dir, h.Environment)
+	if err != nil || changes.CheckPath == "" || !h.runsImages() {
+		return t, err
+	}
+
+	t, err = ingress.CheckPages(t, changes.CheckPath)
+	if err != nil {
+		return nil, api.ErrRefused.Errorf("%s: %w", config.Path(config.Environments, h.Environment), err)
 	}
 
 	return t, nil

@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 )
 
-// ReplaceChanges replaces the exports, bindings, variables, disposable components and the key rollback in the file of
-// an environment with the ones in c. The file is not touched if it already has them, and is created if it does not
-// exist.
+// ReplaceChanges replaces the Changes in the file of an environment, except for its rollout file. The file is not
+// touched if it already has them, and is created if it does not exist.
 func ReplaceChanges(dir, name string, c Changes) error {
 	keys := map[string]string{}
 	own := Changes{}
@@ -23,9 +23,14 @@ func ReplaceChanges(dir, name string, c Changes) error {
 	}
 
 	sameValues := maps.Equal(own.Exports, c.Exports) && maps.Equal(own.Variables, c.Variables)
-	sameSettings := slices.Equal(own.Disposable, c.Disposable) && own.Rollback == c.Rollback
+	sameSettings := slices.Equal(own.Disposable, c.Disposable) && own.Rollback == c.Rollback &&
+		own.CheckPath == c.CheckPath
 	if sameValues && sameSettings && maps.Equal(own.Bindings, c.Bindings) {
 		return nil
+	}
+
+	if own.CheckPath != "" {
+		delete(keys, targetkeys.WebCheck)
 	}
 
 	delete(keys, config.KeyDisposable)
@@ -46,6 +51,9 @@ func (c Changes) addTo(keys map[string]string) {
 	}
 	if c.Rollback != RollbackUnset {
 		keys[config.KeyRollback] = string(c.Rollback)
+	}
+	if c.CheckPath != "" {
+		keys[targetkeys.WebCheck] = c.CheckPath
 	}
 
 	for name, value := range c.Exports {

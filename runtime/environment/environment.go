@@ -172,6 +172,8 @@ type Changes struct {
 	Disposable []string
 	Variables  config.Variables
 	Rollback   Rollback
+	// CheckPath is the value of web.check on a container engine. One server has that key among its own settings.
+	CheckPath string
 }
 
 // Rollback is the value of the key rollback, which says whether a failed release is undone automatically.
@@ -231,6 +233,9 @@ func changesIn(file config.Environment) Changes {
 	c.Disposable = targetkeys.Items(file.Map[config.KeyDisposable])
 	c.Variables = config.VariablesIn(file.File)
 	c.Rollback = Rollback(file.Valid(config.KeyRollback))
+	if file.Map[targetkeys.OneServer] != "true" {
+		c.CheckPath = file.Valid(targetkeys.WebCheck)
+	}
 
 	for key, value := range file.Map {
 		if name, ok := strings.CutPrefix(key, config.ExportPrefix); ok {

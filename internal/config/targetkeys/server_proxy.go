@@ -35,7 +35,8 @@ var serverProxyKeys = []Key{
 	{
 		Name:    WebCheck,
 		Example: "/",
-		Does:    "A page that a new container must answer without a server error before it gets visitors. `env add` writes `/`.",
+		Does: "A page that a new container must answer without a server error before it gets visitors. " +
+			"`env add` writes `/`. It also works on a container engine, without `one-server`.",
 	},
 	{Name: TLSEmail, Type: Email, Example: "ops@example.org", Does: "The contact for the certificate authority."},
 	{

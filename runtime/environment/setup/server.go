@@ -370,8 +370,7 @@ func (t *propertiesBuilder) writeServer(d Draft) {
 		t.set(targetkeys.Domain, domain)
 	}
 
-	t.comment("A new version receives traffic only when this page answers without a server error.")
-	t.set(targetkeys.WebCheck, "/")
+	t.writePageCheck()
 
 	if backup := d.Value(TopicBackup); backup != "" {
 		t.comment("Where the backups go.")

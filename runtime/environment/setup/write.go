@@ -200,6 +200,10 @@ func (a Application) environmentText(d Draft, targetName string) string {
 		t.set(config.KeyMounts, config.MountsCopy)
 	}
 
+	if !d.oneServer() && d.Kind.Handler == "docker" {
+		t.writePageCheck()
+	}
+
 	if end := d.Value(TopicExpires); !isNever(end) {
 		t.section("The machines are removed after this time, from the first push on. Delete both lines to keep them.")
 		t.set(target.Expires, end)
@@ -279,4 +283,10 @@ func (d Draft) topicOf(e properties.Entry) target.Topic {
 	}
 
 	return d.Fields[at].Topic
+}
+
+// writePageCheck adds the line that keeps a version with a broken home page from being released.
+func (t *propertiesBuilder) writePageCheck() {
+	t.comment("A new version receives traffic only when this page answers without a server error.")
+	t.set(targetkeys.WebCheck, "/")
 }

@@ -100,3 +100,25 @@ func TestPageIsCheckedOnTheWebMachineAndOnTheProgramBehindIt(t *testing.T) {
 		t.Error("a path without a slash is accepted")
 	}
 }
+
+func TestPageIsCheckedWithoutAProxy(t *testing.T) {
+	checked, err := CheckPages(templateOf(t, "App 8000:8000 Db; Db 5432:5432"), "/up")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	got := map[string]string{}
+	for m := range platform.Machines(checked.App) {
+		properties, _ := platform.Described(checked.App.Graph, m, checked.Targets)
+		got[m.Path] = properties[pageKey]
+	}
+
+	want := map[string]string{"/app": "http://localhost:0/up", "/db": ""}
+	if !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+
+	if _, err := CheckPages(checked, "health"); err == nil {
+		t.Error("a path without a slash is accepted")
+	}
+}

@@ -3,12 +3,38 @@ package ingress
 import (
 	"slices"
 
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
 const pageKey = platform.VariablePrefix + program.PageVariable
+
+// CheckPages returns a template whose web services are only ready when they answer a path without a server error. It is
+// for an environment without a proxy, in which every likely web service is checked.
+func CheckPages(t *template.Template, path string) (*template.Template, error) {
+	s, err := Read(map[string]string{targetkeys.WebCheck: path})
+	if err != nil {
+		return nil, err
+	}
+
+	machines := machinesOf(t)
+	candidates, certain := s.likelyCandidates(t, machines)
+	if !certain {
+		return t, nil
+	}
+
+	changes := map[string]map[string]string{}
+	for _, web := range candidates {
+		for component, page := range s.pageChecks(t, machines, web) {
+			page.Port = 0 // nobody has said that the published port is for HTTP
+			changes[component] = map[string]string{pageKey: page.String()}
+		}
+	}
+
+	return t.WithMachines(changes), nil
+}
 
 // pageChecks returns the program.Page of each machine that answers visitors, by component. These are the machine that
 // the proxy calls, and the project's programs behind it.

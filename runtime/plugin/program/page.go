@@ -6,8 +6,8 @@ import (
 	"strconv"
 )
 
-// PageVariable names the variable of a machine that holds its Page. Only machines behind the proxy of a single server
-// have it.
+// PageVariable names the variable of a machine that holds its Page. Only the web services of an environment with
+// web.check have it.
 const PageVariable = "ROBOCONF_CHECK_PAGE"
 
 // Page is a request that must not get a server error before a program counts as ready.
