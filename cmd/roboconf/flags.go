@@ -140,12 +140,21 @@ func addDryRunSpelling(cmd *cobra.Command) {
 	}
 }
 
-// addYesSpelling adds -y and --yes. See reach.EnableConfirmation for what they approve in place of --confirm.
+// addYesSpelling adds -y and --yes. See reach.EnableConfirmation for what they approve in place of --confirm. A command
+// that has nothing to approve accepts them too, so that a script can pass them to every command.
 func addYesSpelling(cmd *cobra.Command) {
-	if declared := cmd.Flag("yes"); declared != nil {
+	switch declared := cmd.Flag("yes"); {
+	case declared != nil:
 		addShorthand(cmd, declared, "y")
-	} else if cmd.Flag("confirm") != nil && !slices.Contains(commandsThatLoseData, commandName(cmd)) {
+
+	case slices.Contains(commandsThatLoseData, commandName(cmd)):
+
+	case cmd.Flag("confirm") != nil:
 		cmd.Flags().BoolP("yes", "y", false, "do not ask, unless the environment is protected or volumes are deleted")
+
+	default:
+		cmd.Flags().BoolP("yes", "y", false, "")
+		cmd.Flag("yes").Hidden = true
 	}
 }
 
