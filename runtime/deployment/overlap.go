@@ -335,7 +335,7 @@ func (o overlapDecisions) notesFor(c Plan) []planline.Line {
 		if o.kinds[path] == plan.OverlapTrial && slices.Contains(copied, path) {
 			notes = append(notes, planline.Notef(
 				"%s keeps running until a temporary replica of the new version is ready; that replica gets no requests",
-				path))
+				serviceOn(c.deployedFiles.App, path).Name))
 		}
 		if warning := o.warnings[path]; warning.Text != "" && c.hasSoleReplica(path) {
 			notes = append(notes, warning)

@@ -106,21 +106,15 @@ func closedPortNotes(c Plan) (notes []planline.Line) {
 // closedPortNote returns the warning about one port of the machine at a path. It advises a second replica for a service
 // that may be able to have one.
 func closedPortNote(t *template.Template, path string, port uint16) planline.Line {
-	name := path
-	for _, s := range services.Of(t.App).Services {
-		if !slices.ContainsFunc(s.Copies, func(c services.Copy) bool { return c.Machine == path }) {
-			continue
-		}
+	s := serviceOn(t.App, path)
 
-		name = s.Name
-		spec := t.Images[s.Component]
-		if spec != nil && len(s.Copies) == 1 && services.KindOf(s.Component, spec.Values[image.KeyImage]) == "" {
-			return planline.Warningf("port %d does not answer while %s is replaced; "+
-				"a web service avoids that with: roboconf scale %[2]s=2", port, name)
-		}
+	spec := t.Images[s.Component]
+	if spec != nil && len(s.Copies) == 1 && services.KindOf(s.Component, spec.Values[image.KeyImage]) == "" {
+		return planline.Warningf("port %d does not answer while %s is replaced; "+
+			"a web service avoids that with: roboconf scale %[2]s=2", port, s.Name)
 	}
 
-	return planline.Warningf("port %d does not answer while %s is replaced", port, name)
+	return planline.Warningf("port %d does not answer while %s is replaced", port, s.Name)
 }
 
 // ForgetPorts discards the ports that are remembered for an application that is not deployed, so that it starts with

@@ -6,6 +6,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/services"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plan"
 )
 
@@ -24,6 +25,12 @@ func (c Plan) serviceChanges(steps []api.Step) []api.ServiceChange {
 	if c.deployedFiles != nil {
 		wanted = c.deployedFiles
 	}
+
+	// A plan also starts the services that may exit while another one is replaced. Usually they just keep running.
+	steps = slices.DeleteFunc(slices.Clone(steps), func(s api.Step) bool {
+		st, _ := c.Before.Status(s.Path)
+		return s.Do == plan.Start.String() && st.State == lifecycle.DeployedStarted
+	})
 
 	isTemporary := func(machine string) bool { return c.Diff.Surge[machine] != "" }
 	return summarizeSteps(steps, before, services.Of(wanted.App), isTemporary)
@@ -99,4 +106,16 @@ func actionFor(steps []api.Step, old, next []services.Copy) api.ServiceAction {
 	}
 
 	return api.ServiceUpdate // its replicas move
+}
+
+// serviceOn returns the first service that has a replica on the machine at a path. If there is none, the result only
+// has that path as its name.
+func serviceOn(app *model.Application, machine string) services.Service {
+	for _, s := range services.Of(app).Services {
+		if slices.ContainsFunc(s.Copies, func(c services.Copy) bool { return c.Machine == machine }) {
+			return s
+		}
+	}
+
+	return services.Service{Name: machine}
 }
