@@ -105,6 +105,18 @@ var stories = []story{
 			replies: []reply{{to: asksTrust}},
 			want:    state{both, "four", "1 good, 2 good, 3 good, 4 good (1), 5 good"},
 		},
+		{
+			name:    "data loss is declined",
+			edit:    files{instancesFile: machineWith("Web", "web")},
+			replies: []reply{{to: asksYes, declines: true}},
+			ends:    declined,
+			want:    state{both, "four", "1 good, 2 good, 3 good, 4 good (1), 5 good"},
+		},
+		{
+			name:    "data loss is accepted",
+			replies: []reply{{to: asksYes}},
+			want:    state{"web", "four", "1 good, 2 good, 3 good, 4 good (1), 5 good, 6 good"},
+		},
 	}},
 
 	{name: "environment", create: (*project).createEnvironment, environment: "prod", scenarios: []scenario{
