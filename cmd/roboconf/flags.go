@@ -152,7 +152,7 @@ func addYesSpelling(cmd *cobra.Command) {
 	case cmd.Flag("confirm") != nil:
 		cmd.Flags().BoolP("yes", "y", false, "do not ask, unless the environment is protected or volumes are deleted")
 
-	default:
+	case !cmd.Hidden:
 		cmd.Flags().BoolP("yes", "y", false, "")
 		cmd.Flag("yes").Hidden = true
 	}
