@@ -52,15 +52,20 @@ func (p *project) shell() *manualtest.Shell {
 	p.t.Cleanup(chat.Close)
 
 	shell := &manualtest.Shell{
-		Actual:  map[string]string{"notes, from": filepath.Base(p.dir) + ", from"},
+		// Pages show what status prints in a terminal. In a pipe, that takes a flag.
+		Actual:  map[string]string{"roboconf status": "roboconf status --services"},
 		Answers: map[string]string{"the value": "sesame", "the URL of the webhook": chat.URL},
+	}
+
+	for _, after := range []string{", from", " locally", " (local)", " (prod)", " v"} {
+		shell.Actual["notes"+after] = filepath.Base(p.dir) + after
 	}
 
 	shell.After = func(command, output string) {
 		if found := printedAddress.FindStringSubmatch(output); found != nil &&
 			strings.HasPrefix(command, "roboconf up") {
 			shell.Actual["localhost:8000"] = "localhost:" + found[1]
-			shell.Actual["port 80: http://127.0.0.1:8000"] = "port 80: " + found[0]
+			shell.Actual["http://127.0.0.1:8000"] = found[0]
 		}
 	}
 
@@ -73,4 +78,7 @@ func (p *project) enter(shell *manualtest.Shell, path ...string) {
 	path = append(path, filepath.Dir(e2e.Program(p.t, "roboconf")), os.Getenv("PATH"))
 	shell.Dir = p.dir
 	shell.Env = append(slices.Clip(p.environ), "PATH="+strings.Join(path, ":"))
+
+	// Pages show the output that users get by default, with its Unicode marks.
+	shell.Env = append(shell.Env, "ROBOCONF_EVENTS=", "LC_ALL=C.UTF-8")
 }

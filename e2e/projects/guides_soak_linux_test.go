@@ -4,6 +4,7 @@ package projects
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -56,10 +57,10 @@ func TestGuidesOnAServer(t *testing.T) {
 
 	enter()
 
-	shell.Actual = map[string]string{
+	maps.Copy(shell.Actual, map[string]string{
 		"me@": hosttest.ServerAccount + "@", "notes.example.org": "notes.test",
 		"server.example.org": b.server, "vault.example.org": b.other,
-	}
+	})
 
 	b.point("notes.test", b.server, b.server, b.other)
 

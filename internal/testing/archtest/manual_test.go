@@ -188,7 +188,7 @@ func TestManualAnswersUsualQuestions(t *testing.T) {
 		"logs":             "roboconf logs",
 		"HTTPS":            "--domain ",
 		"zero downtime":    "canary Web at",
-		"roll back":        "roboconf back",
+		"roll back":        "roboconf rollback",
 		"restore":          "roboconf backup restore",
 		"autoscaling":      " to keep ",
 		"cloud":            "--on ec2",
