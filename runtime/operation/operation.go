@@ -210,7 +210,7 @@ func ruleForms() []phrase.Form {
 		{
 			Text:  "hold rules",
 			Value: SetRule{Do: Hold},
-			Does:  "no rule adds, removes or repairs instances, as during a push; for 30 minutes at most",
+			Does:  "no rule adds, removes or repairs instances, as during a rollout; for 30 minutes at most",
 		},
 		{Text: "release rules", Value: SetRule{Do: Release}, Does: "they do again as soon as all instances are stable"},
 		{

@@ -22,7 +22,7 @@ type Conflict struct {
 
 // Cure is another way to apply the same change.
 type Cure struct {
-	Text i18n.Text // such as `add the line "surge Web by 1"`, or "push --at-once"
+	Text i18n.Text // such as `add the line "surge Web by 1"`, or "deploy --at-once"
 	Plan Plan
 	// AtOnce and Back are the options of the Want that Plan was made for. They are only set if the fix changes no line.
 	AtOnce, Back bool
@@ -229,10 +229,10 @@ func (c *Conflict) findFixes(want Want, have Have, lines []rollout.Line) (fixes 
 
 	const maxEdits = 4
 	editable := c.Lines[:min(maxEdits, len(c.Lines))]
-	command := "push --at-once"
+	command := "deploy --at-once"
 	if want.Back { // The files of a release cannot be changed.
 		editable = nil
-		command = "back --at-once"
+		command = "rollback --at-once"
 	}
 
 	for _, l := range editable {

@@ -149,7 +149,7 @@ func TestOnlyCuresThatWorkAreNamed(t *testing.T) {
 	s.Plan.Conflict.Cures = append(s.Plan.Conflict.Cures, plan.Cure{Text: "hope", Plan: wrong})
 
 	text := strings.Join(planline.Strings(present.Conflict(*Refusal(s))), "\n")
-	if !strings.Contains(text, "Possible fix: push --at-once\n") || !strings.Contains(text, "no Web serves") ||
+	if !strings.Contains(text, "Possible fix: deploy --at-once\n") || !strings.Contains(text, "no Web serves") ||
 		strings.Contains(text, "hope") {
 		t.Error(text)
 	}

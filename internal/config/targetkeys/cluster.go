@@ -26,7 +26,7 @@ var Cluster = []Key{
 	{
 		Name:    Registry,
 		Example: "REGISTRY/team",
-		Does:    "Where machines get built images: those of components from `push`, others from `roboconf image push`.",
+		Does:    "Where machines get built images: those of components from `deploy`, others from `roboconf image push`.",
 	},
 	{
 		Name:    ClusterPorts,

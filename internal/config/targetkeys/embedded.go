@@ -43,7 +43,7 @@ var embedded = Handler{
 		{
 			Name:    "embedded.route.<host>",
 			Example: "admin@10.0.0.11:22",
-			Does:    "Where the SSH server of an alias is. `push` sets it for a manager on another host.",
+			Does:    "Where the SSH server of an alias is. `deploy` sets it for a manager on another host.",
 		},
 		{
 			Name:    "embedded.sudo.password",

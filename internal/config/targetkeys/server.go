@@ -20,5 +20,5 @@ var Server = slices.Concat([]Key{{
 }, {
 	Name:    ServerDigest,
 	Example: "3f9a61c0",
-	Does:    "It stands for the target of a server in a cloud. `push` sets it for the manager there.",
+	Does:    "It stands for the target of a server in a cloud. `deploy` sets it for the manager there.",
 }}, serverProxyKeys, serverBackupKeys)

@@ -148,7 +148,7 @@ var Elsewhere = []Key{
 		Name:    "expires",
 		Type:    Lifetime,
 		Example: "8h",
-		Does:    "How long the machines are needed, from the first push on: `90m`, `8h` or `14d`.",
+		Does:    "How long the machines are needed, counted from the first deploy: `90m`, `8h` or `14d`.",
 	},
 	{
 		Name:    "address",
@@ -259,7 +259,7 @@ var Environment = append([]Key{
 		Name:    "expires",
 		Type:    Lifetime,
 		Example: "8h",
-		Does: "How long the machines are needed, from the first push on: `90m`, `8h` or `14d`. A target can have " +
+		Does: "How long the machines are needed, counted from the first deploy: `90m`, `8h` or `14d`. A target can have " +
 			"its own. It becomes a label of the machines.",
 	},
 	{
@@ -286,7 +286,7 @@ var Environment = append([]Key{
 		Name:    "disposable",
 		Type:    List,
 		Example: "COMPONENT",
-		Does:    "Components whose data never matter, separated by commas. `--upgrade` may remove and replace them.",
+		Does:    "Components whose data never matter, separated by commas. `deploy -y` may remove and replace them.",
 	},
 	{
 		Name:    "mounts",
