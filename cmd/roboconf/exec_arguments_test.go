@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 
@@ -8,10 +9,7 @@ import (
 )
 
 func TestFlagsAfterTheProgramBelongToIt(t *testing.T) {
-	s := cli.Streams{}
-	root := rootCommand(s, newHost(s.Report))
-
-	for typed, want := range map[string]string{
+	checkPreparedArguments(t, map[string]string{
 		"exec web ls -l":                         "exec web ls -- -l",
 		"exec -it web sh -c x":                   "exec -it web sh -- -c x",
 		"exec -itu root -w /tmp web ls --help":   "exec -itu root -w /tmp web ls -- --help",
@@ -26,10 +24,32 @@ func TestFlagsAfterTheProgramBelongToIt(t *testing.T) {
 		"exec web --at prod -- ls":  "",
 		"shell /vm id --site=shop":  "",
 		"logs web haproxy --follow": "",
-	} {
-		if want == "" {
-			want = typed
-		}
+	})
+}
+
+func TestFlagsAfterTheCommandOfRunBelongToIt(t *testing.T) {
+	checkPreparedArguments(t, map[string]string{
+		"run --rm -it web ls -l":                 "run --rm -it web -- ls -l",
+		"run -u root web --no-deps grep -- -e x": "run -u root web --no-deps -- grep -- -e x",
+		"-e prod run -e A=b web app --at home":   "run -e prod -e A=b web -- app --at home",
+
+		// These lines had a meaning before, or have no command.
+		"run backup --at prod --wait 5m": "",
+		"run grow size=big --plan":       "",
+		"run tool -- --help":             "",
+	})
+}
+
+// checkPreparedArguments checks how each command line is rewritten before it is parsed. An empty result means that the
+// line stays as it is.
+func checkPreparedArguments(t *testing.T, lines map[string]string) {
+	t.Helper()
+
+	s := cli.Streams{}
+	root := rootCommand(s, newHost(s.Report))
+
+	for typed, want := range lines {
+		want = cmp.Or(want, typed)
 
 		if got := strings.Join(prepareArguments(root, strings.Fields(typed)), " "); got != want {
 			t.Errorf("%s: got %s, want %s", typed, got, want)

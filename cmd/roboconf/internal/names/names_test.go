@@ -5,30 +5,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/names/namestest"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/fault"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// statusWith returns instances from words such as /vm/web:Web:stopped.
-func statusWith(words string) (st api.Status) {
-	for word := range strings.FieldsSeq(words) {
-		p := strings.Split(word+"::", ":")
-		i := api.Instance{Path: p[0], Component: p[1], Machine: p[1] == "", Job: p[2] == "job", Surge: p[2] == "surge"}
-		i.State = lifecycle.DeployedStarted
-		if p[2] == "stopped" {
-			i.State = lifecycle.DeployedStopped
-		}
-		st.Instances = append(st.Instances, i)
-	}
-
-	return st
-}
-
 func TestShortNames(t *testing.T) {
-	st := statusWith(`/extra::surge /extra/web:Web /web1 /web1/web:Web:stopped /web2 /web2/web:Web
+	st := namestest.Status(`/extra::surge /extra/web:Web /web1 /web1/web:Web:stopped /web2 /web2/web:Web
 		/release /release/release:Release:job /work /work/mail1:Mailer /work/mail2:Mailer
 		/postgresql /postgresql/server:PostgreSQL /postgresql/server/notes:Base /postgresql/server/save:Backup:job
 		/redis /redis/server:Redis /redis/server/db1:Cache /redis/server/db2:Cache

@@ -10,26 +10,11 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/names/namestest"
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 )
-
-// statusWith returns instances from words such as /vm/web:Web:stopped.
-func statusWith(words string) (st api.Status) {
-	for word := range strings.FieldsSeq(words) {
-		p := strings.Split(word+"::", ":")
-		i := api.Instance{Path: p[0], Component: p[1], Machine: p[1] == "", Job: p[2] == "job", Surge: p[2] == "surge"}
-		i.State = lifecycle.DeployedStarted
-		if p[2] == "stopped" {
-			i.State = lifecycle.DeployedStopped
-		}
-		st.Instances = append(st.Instances, i)
-	}
-
-	return st
-}
 
 func TestForwardKeepsItsCopyUntilThatIsGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -37,7 +22,7 @@ func TestForwardKeepsItsCopyUntilThatIsGone(t *testing.T) {
 		var tried []string
 
 		f := &forwarder{name: "web", report: func(i18n.Text) {}}
-		f.status = func(context.Context) (api.Status, error) { return statusWith(states[min(len(tried), 3)]), nil }
+		f.status = func(context.Context) (api.Status, error) { return namestest.Status(states[min(len(tried), 3)]), nil }
 		f.openSession = func(_ context.Context, q execwire.Request) (*execwire.Session, error) {
 			tried = append(tried, q.Path)
 			if q.Path != "/w2/web" || q.Args[0] != "80" {

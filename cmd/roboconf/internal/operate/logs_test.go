@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/names/namestest"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 )
@@ -48,7 +49,8 @@ func (l *testLog) stream(_ context.Context, q api.LogQuery, take func(api.LogLin
 }
 
 func TestLogsSelectTheSameLinesFromEveryManager(t *testing.T) {
-	st := statusWith(`/lb /lb/haproxy:HAProxy /web1 /web1/web:Web /web2 /web2/web:Web /job /job/release:Release:job`)
+	st := namestest.Status(`/lb /lb/haproxy:HAProxy /web1 /web1/web:Web /web2 /web2/web:Web
+		/job /job/release:Release:job`)
 	st.Name = "shop"
 
 	for _, c := range []struct {
@@ -141,7 +143,7 @@ func TestLogTimes(t *testing.T) {
 }
 
 func TestLogLinesStartWithTheirReplica(t *testing.T) {
-	st := statusWith(`/lb /lb/haproxy:HAProxy /web1 /web1/web:Web /web2 /web2/web:Web`)
+	st := namestest.Status(`/lb /lb/haproxy:HAProxy /web1 /web1/web:Web /web2 /web2/web:Web`)
 
 	var out strings.Builder
 	p := newLogPrinter(cli.Streams{Out: &out}, logsOptions{format: "text"})
