@@ -233,25 +233,30 @@ func (a *Agent) withdrawPublications(i int32, published []publication) {
 
 // handleImportRequest answers a request for exports (MS-22). Requests that arrive soon after an answer share the next
 // answer. A single request that comes a little later does not wait, because it is usually the next step of a rollout.
+//
+// A new importer asks twice, when it gets its model and when it starts. One request that waits is therefore no burst
+// yet, and is answered soon, so that the next importer does not find a long wait in progress.
 func (a *Agent) handleImportRequest(m *message.ImportRequest) {
 	const burstDivisor = 5 // a request within this fraction of Config.AnswerEvery belongs to a burst
 
+	shortPause := a.cfg.AnswerEvery / burstDivisor
 	last, recent := a.answeredAt[m.Prefix]
 	elapsed := a.now.Sub(last)
 	wait := a.cfg.AnswerEvery - elapsed
 	isWaiting := slices.Contains(a.unanswered, m.Prefix)
-	isSingle := !isWaiting && elapsed >= a.cfg.AnswerEvery/burstDivisor
+	isSingle := !isWaiting && elapsed >= shortPause
 	if !recent || wait <= 0 || isSingle {
 		a.answerPrefix(m.Prefix)
 		return
 	}
 
 	if isWaiting {
+		a.emit(fsm.Wait{Timer: timerAnswer, After: wait})
 		return
 	}
 
 	if len(a.unanswered) == 0 {
-		a.emit(fsm.Wait{Timer: timerAnswer, After: wait})
+		a.emit(fsm.Wait{Timer: timerAnswer, After: shortPause - elapsed})
 	}
 
 	a.unanswered = append(a.unanswered, m.Prefix)

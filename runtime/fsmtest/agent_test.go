@@ -443,3 +443,42 @@ func TestSingleRequestsAreAnsweredAtOnce(t *testing.T) {
 		}
 	}
 }
+
+// MS-22: an importer that asks twice does not delay the next step of a rollout, but a burst waits for a whole second.
+func TestRepeatedRequestIsNoBurst(t *testing.T) {
+	b := New(Lamp())
+	b.Configure = func(c *agent.Config) { c.AnswerEvery = time.Second }
+	do(t, b, manager.DeployAndStart{Path: vmDB})
+
+	ids := message.NewIDs("asks", 0)
+	answersWithin := func(d time.Duration, requests int) (answers int) {
+		from := len(b.Sent)
+		for range requests {
+			request := &message.ImportRequest{App: App, Prefix: "MySQL"}
+			b.Inject(vmDB, fsm.Delivered{Msg: &message.Envelope{ID: ids.Next(), Domain: "default", Body: request}})
+		}
+
+		b.Advance(d)
+		for _, e := range b.Sent[from:] {
+			if _, isAnswer := e.Body.(*message.ImportAdd); isAnswer {
+				answers++
+			}
+		}
+
+		return answers
+	}
+
+	b.Advance(time.Second)
+	for step := range 3 {
+		if n := answersWithin(500*time.Millisecond, 2); n != 2 {
+			t.Errorf("step %d: two requests got %d answers", step+1, n)
+		}
+	}
+
+	if n := answersWithin(900*time.Millisecond, 10); n != 1 {
+		t.Errorf("a burst got %d answers in its first second", n)
+	}
+	if n := answersWithin(200*time.Millisecond, 0); n != 1 {
+		t.Errorf("the rest of the burst got %d answers", n)
+	}
+}
