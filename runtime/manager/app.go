@@ -94,6 +94,8 @@ type node struct {
 	version message.InstanceVersion
 	// cachedWanted caches the result of wantedVersion. It is zero when out of date.
 	cachedWanted message.InstanceVersion
+	// cachedData caches the result of dataDigest. It may be nil or out of date.
+	cachedData *dataResult
 	// copyOf is the path of the root instance that Replicate copied.
 	copyOf string
 

@@ -85,10 +85,53 @@ func DataOf(g *model.Graph, path string, find model.Finder) string {
 // dataDigest returns the result of DataOf for an instance. It returns "" unless the instance is started with the values
 // of the model.
 func (a *app) dataDigest(i int32) string {
-	if n := &a.nodes[i]; n.state == lifecycle.DeployedStarted && n.outdatedValues == "" {
-		return DataOf(a.graph, n.path, a.findDecl)
+	n := &a.nodes[i]
+	if n.state != lifecycle.DeployedStarted || n.outdatedValues != "" {
+		return ""
 	}
-	return ""
+
+	if !n.cachedData.isCurrent(a.graph, n.path, a.findDecl) {
+		n.cachedData = computeData(a.graph, n.path, a.findDecl)
+	}
+
+	return n.cachedData.digest
+}
+
+// dataResult is a result of DataOf with its inputs. The manager needs that result after every event, but graphs and
+// declarations rarely change. They are replaced, never modified, and so is a dataResult.
+type dataResult struct {
+	digest string
+	graph  *model.Graph
+	path   string
+	// lookups lists the declarations that DataOf has asked for.
+	lookups []declLookup
+}
+
+// declLookup is the declaration that was found at a path. It is nil if there was none.
+type declLookup struct {
+	path string
+	decl *model.Instance
+}
+
+// computeData calls DataOf, and records what the result depends on.
+func computeData(g *model.Graph, path string, find model.Finder) *dataResult {
+	r := &dataResult{graph: g, path: path}
+	r.digest = DataOf(g, path, func(path string) *model.Instance {
+		found := declLookup{path, find(path)}
+		if !slices.Contains(r.lookups, found) {
+			r.lookups = append(r.lookups, found)
+		}
+
+		return found.decl
+	})
+
+	return r
+}
+
+// isCurrent reports whether DataOf would get the same inputs now. r may be nil.
+func (r *dataResult) isCurrent(g *model.Graph, path string, find model.Finder) bool {
+	hasChanged := func(l declLookup) bool { return find(l.path) != l.decl }
+	return r != nil && r.graph == g && r.path == path && !slices.ContainsFunc(r.lookups, hasChanged)
 }
 
 // withCurrentBindings returns s with the current data of its bindings. It marks a binding as lost if the binding now
