@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
@@ -41,8 +42,7 @@ func (p *planner) findLosses(
 		}
 
 		st, _ := c.Before.Status(step.Path)
-		if requested := c.Before.Requested[step.Path]; requested[model.DockerImageID] != "" {
-			spec := target.Spec{Key: p.machineKey(p.Name, st), Properties: platform.ModelKeys(requested)}
+		if spec, runsImage := p.imageMachine(c.Before, step.Path); runsImage {
 			images[step.Path] = found.lookup(ctx, p.capabilities.Replacer, spec)
 		}
 
@@ -147,6 +147,59 @@ func isDisposable(g *model.Graph, i *model.Instance, components []string) bool {
 // for each query.
 type writtenFilesCache map[target.Key]writtenFileSet
 
+// maxWrittenFileQueries limits how many machines are asked for their written files at the same time.
+const maxWrittenFileQueries = 4
+
+// listWrittenFiles returns a cache with the written files of the machines that are replaced. It asks them concurrently,
+// because each query starts a process in a container.
+func (p *planner) listWrittenFiles(
+	ctx context.Context, app api.App, replaced map[string]plan.Replacement,
+) writtenFilesCache {
+	found := writtenFilesCache{}
+	replacer := p.capabilities.Replacer
+	if replacer == nil {
+		return found
+	}
+
+	var mu sync.Mutex
+	var queries sync.WaitGroup
+	slots := make(chan struct{}, maxWrittenFileQueries)
+	for path := range replaced {
+		machine, runsImage := p.imageMachine(app, path)
+		if !runsImage {
+			continue
+		}
+
+		slots <- struct{}{}
+		queries.Go(func() {
+			written := queryWrittenFiles(ctx, replacer, machine)
+			<-slots
+
+			mu.Lock()
+			defer mu.Unlock()
+			found[machine.Key] = written
+		})
+	}
+
+	queries.Wait()
+	return found
+}
+
+// imageMachine returns the deployed machine at a path, and reports whether it runs the image of a component.
+func (p *planner) imageMachine(app api.App, path string) (machine target.Spec, runsImage bool) {
+	st, _ := app.Status(path)
+	requested := app.Requested[path]
+	machine = target.Spec{Key: p.machineKey(p.Name, st), Properties: platform.ModelKeys(requested)}
+
+	return machine, requested[model.DockerImageID] != ""
+}
+
+// queryWrittenFiles asks a platform for the files that the program of a machine has written.
+func queryWrittenFiles(ctx context.Context, replacer platform.Replacer, machine target.Spec) writtenFileSet {
+	files, moved, err := replacer.WrittenFiles(ctx, machine)
+	return writtenFileSet{files: files, moved: moved, unknown: err != nil}
+}
+
 // lookup returns the files that the program of a machine has written. It asks replacer only once for each machine.
 func (found writtenFilesCache) lookup(
 	ctx context.Context, replacer platform.Replacer, machine target.Spec,
@@ -156,8 +209,7 @@ func (found writtenFilesCache) lookup(
 	}
 
 	if _, asked := found[machine.Key]; !asked {
-		files, moved, err := replacer.WrittenFiles(ctx, machine)
-		found[machine.Key] = writtenFileSet{files: files, moved: moved, unknown: err != nil}
+		found[machine.Key] = queryWrittenFiles(ctx, replacer, machine)
 	}
 
 	return found[machine.Key]

@@ -282,14 +282,13 @@ func (p *planner) makePlan(
 		return c, err
 	}
 
-	found := writtenFilesCache{}
-
 	replaced, err := p.findReplacements(ctx, c.deployedFiles, app, p.wantedRevisions(app, files.Revisions))
 	if err != nil {
 		return c, err
 	}
 
 	selected.keepUntouched(replaced)
+	found := p.listWrittenFiles(ctx, app, replaced)
 	overlaps := p.planOverlaps(ctx, c, files, replaced, found)
 	c.Diff = p.computeSteps(t, app, files, replaced, overlaps, selected.Untouched)
 	c.Warnings = p.sharedHostWarnings()
