@@ -1,6 +1,7 @@
 package mirrors
 
 import (
+	"bytes"
 	"crypto/x509"
 	"encoding/pem"
 	"os"
@@ -52,7 +53,13 @@ func (s *Settings) addCertificatesFrom(name string) {
 // addPEM adds the certificates in a PEM text. It ignores everything else, such as a private key.
 func (c *certificates) addPEM(text string) {
 	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
-		if cert, err := x509.ParseCertificate(block.Bytes); err == nil && !slices.ContainsFunc(*c, cert.Equal) {
+		// Several variables usually name the same bundle, and parsing is the slow part.
+		isSame := func(known *x509.Certificate) bool { return bytes.Equal(known.Raw, block.Bytes) }
+		if slices.ContainsFunc(*c, isSame) {
+			continue
+		}
+
+		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
 			*c = append(*c, cert)
 		}
 	}
