@@ -101,6 +101,9 @@ const buildxAdvice = "install the docker command with buildx: the package docker
 // Builder builds Dockerfiles on an engine. Its methods may be called from any goroutine.
 type Builder struct {
 	*Engine
+	// Cache is a folder for data that makes the next build faster. It may be "".
+	Cache string
+
 	detectOnce sync.Once
 	kind       builderKind
 }
@@ -164,7 +167,7 @@ func (b *Builder) findBuilder(ctx context.Context) builderKind {
 		return engineAPI // Podman has no BuildKit
 	}
 
-	if exec.CommandContext(ctx, "docker", "buildx", "version").Run() == nil {
+	if b.hasBuildx(ctx) {
 		return buildx
 	}
 

@@ -79,3 +79,46 @@ func TestPodmanBuildsOnlyInTheStorageOfTheEngine(t *testing.T) {
 		t.Errorf("%q uses the service", words)
 	}
 }
+
+func TestBuildxIsAskedAgainOnlyAfterAChange(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("PATH", dir)
+	t.Setenv("DOCKER_CONFIG", dir)
+
+	write := func(name, text string) {
+		t.Helper()
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	expect := func(situation string, wantFound bool, wantCalls int) {
+		t.Helper()
+		found := (&Builder{Cache: dir}).hasBuildx(t.Context())
+		log, _ := os.ReadFile(filepath.Join(dir, "calls"))
+		if calls := strings.Count(string(log), "\n"); found != wantFound || calls != wantCalls {
+			t.Errorf("%s: found is %t after %d calls, want %t after %d", situation, found, calls, wantFound, wantCalls)
+		}
+	}
+
+	if err := os.Mkdir(filepath.Join(dir, "cli-plugins"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+
+	const plugin = "cli-plugins/docker-buildx"
+	write("docker", "#!/bin/sh\necho >>\"$DOCKER_CONFIG/calls\"\nexec \"$DOCKER_CONFIG/"+plugin+"\"\n")
+	write(plugin, "#!/bin/sh\n")
+	expect("the first build", true, 1)
+	expect("the second build", true, 1)
+
+	write(plugin, "#!/bin/sh\nexit 1\n")
+	expect("a broken plug-in", false, 2)
+	expect("a plug-in that is still broken", false, 3)
+
+	write(plugin, "#!/bin/sh\ntrue\n")
+	expect("a repaired plug-in", true, 4)
+
+	if err := os.Remove(filepath.Join(dir, plugin)); err != nil {
+		t.Fatal(err)
+	}
+	expect("a removed plug-in", false, 5)
+}

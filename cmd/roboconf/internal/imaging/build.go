@@ -105,7 +105,7 @@ func (b Build) Run(ctx context.Context, t *template.Template) error {
 		q.CopiesMounts, q.LosesWrites = to.CopiesMounts(), b.clusterTarget() != nil
 	}
 
-	lock, err := build.Run(ctx, &docker.Builder{Engine: e}, q)
+	lock, err := build.Run(ctx, &docker.Builder{Engine: e, Cache: q.Cache}, q)
 	if err == nil {
 		err = b.pinPulledImages(ctx, e, lock)
 	}

@@ -183,7 +183,7 @@ func (l *lab) OpenStage(ctx context.Context, component, stage string) (saves.Scr
 	q := l.newRequest(t)
 	q.Mirrors, q.Cache = mirrors.ThisHost(), filepath.Dir(deployment.LockPath(root, q.Source, ""))
 
-	id, err := build.BuildStage(ctx, &docker.Builder{Engine: e}, q, component, stage)
+	id, err := build.BuildStage(ctx, &docker.Builder{Engine: e, Cache: q.Cache}, q, component, stage)
 	if err != nil {
 		return nil, err
 	}

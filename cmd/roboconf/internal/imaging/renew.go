@@ -41,7 +41,8 @@ func (b Build) Renew(ctx context.Context, t *template.Template, renew RenewFunc,
 	}
 	defer e.Close()
 
-	return renew(ctx, &docker.Builder{Engine: e}, b.newEngineRequest(root, t), r)
+	q := b.newEngineRequest(root, t)
+	return renew(ctx, &docker.Builder{Engine: e, Cache: q.Cache}, q, r)
 }
 
 // newEngineRequest is like newRequest, and adds what a build on an engine needs.
