@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/distribution/reference"
+	"github.com/moby/moby/api/types/image"
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -167,18 +168,53 @@ func (e *Engine) Tag(ctx context.Context, id string, tags []string) error {
 	return nil
 }
 
-// KeepTags removes the oldest tags that begin with a prefix such as NAME:lab-, until limit tags are left. The engine
-// keeps an image that a container uses.
-func (e *Engine) KeepTags(ctx context.Context, prefix string, limit int) error {
-	repository, _, _ := strings.Cut(prefix, ":")
-	found, err := e.api.ImageList(ctx, client.ImageListOptions{Filters: client.Filters{}.Add("reference", repository)})
+// KeepTags removes the oldest tags that begin with each of the prefixes, such as NAME:lab-, until limit tags with that
+// prefix are left. The engine keeps an image that a container uses. There must be at least one prefix.
+func (e *Engine) KeepTags(ctx context.Context, limit int, prefixes ...string) error {
+	// The engine reads all its images for each list, so one list serves all prefixes. Podman would combine several
+	// filters with "and", so there is only one pattern.
+	pattern := repositoryPattern(prefixes)
+	found, err := e.api.ImageList(ctx, client.ImageListOptions{Filters: client.Filters{}.Add("reference", pattern)})
 	if err != nil {
-		return i18n.Errorf("list the images %s: %w", repository, err)
+		return i18n.Errorf("list the images %s: %w", pattern, err)
 	}
 
+	for _, prefix := range prefixes {
+		if err := e.removeOldestTags(ctx, found.Items, prefix, limit); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// repositoryPattern returns a filter that matches the repositories of all tag prefixes. They may only differ after
+// their last slash.
+func repositoryPattern(prefixes []string) string {
+	var repositories []string
+	for _, prefix := range prefixes {
+		repository, _, _ := strings.Cut(prefix, ":")
+		repositories = append(repositories, repository)
+	}
+
+	first := slices.Min(repositories)
+	last := slices.Max(repositories)
+	if first == last {
+		return first
+	}
+
+	for !strings.HasPrefix(last, first) {
+		first = first[:len(first)-1]
+	}
+
+	return first + "*"
+}
+
+// removeOldestTags removes the oldest tags of the images that begin with a prefix, until limit tags are left.
+func (e *Engine) removeOldestTags(ctx context.Context, images []image.Summary, prefix string, limit int) error {
 	var tags []string
 	tagged := map[string]time.Time{}
-	for _, i := range found.Items {
+	for _, i := range images {
 		for _, tag := range i.RepoTags {
 			// Podman puts a host before the name.
 			id, ok := strings.CutPrefix(FamiliarName(strings.TrimPrefix(tag, "localhost/")), prefix)

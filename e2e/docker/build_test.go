@@ -100,7 +100,7 @@ func TestABuildSeesTheProjectWithoutItsModel(t *testing.T) {
 			}
 
 			second, err := p.build("ENV A=" + p.name + "\n")
-			if err = errors.Join(err, p.builder.KeepTags(t.Context(), p.name+":lab-", 1)); err != nil {
+			if err = errors.Join(err, p.builder.KeepTags(t.Context(), 1, p.name+":lab-")); err != nil {
 				t.Fatal(err)
 			}
 

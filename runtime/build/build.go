@@ -39,7 +39,7 @@ type Engine interface {
 	Pull(ctx context.Context, name, platform string, progress docker.Progress) error
 	PullLatest(ctx context.Context, name, platform string, progress docker.Progress) (changed bool, err error)
 	ConfigFor(ctx context.Context, name, platform string) (docker.ImageConfig, error)
-	KeepTags(ctx context.Context, prefix string, limit int) error
+	KeepTags(ctx context.Context, limit int, prefixes ...string) error
 }
 
 // Request describes which images to build for an application in an environment.

@@ -141,7 +141,7 @@ func (e *fakeEngine) ConfigFor(_ context.Context, name, platform string) (docker
 	return config, nil
 }
 
-func (*fakeEngine) KeepTags(context.Context, string, int) error { return nil }
+func (*fakeEngine) KeepTags(context.Context, int, ...string) error { return nil }
 
 type texts = map[string]string
 

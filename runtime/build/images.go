@@ -404,17 +404,19 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	}
 
 	hasTriggers := j.baseHasTriggers(ctx)
+
+	var prefixes []string
 	for _, c := range group {
 		c.tag = c.tagFor(id)
 		c.imageConfig = config
 		c.built = true
 		c.buildNotes = j.notes
 		c.baseHasTriggers = hasTriggers
+		prefixes = append(prefixes, c.tagPrefix(), c.privateTagPrefix())
+	}
 
-		err := cmp.Or(e.KeepTags(ctx, c.tagPrefix(), KeptImages), e.KeepTags(ctx, c.privateTagPrefix(), KeptImages))
-		if err != nil && ctx.Err() == nil {
-			p.Progress(i18n.FromError(err)) // The next build tries again.
-		}
+	if err := e.KeepTags(ctx, KeptImages, prefixes...); err != nil && ctx.Err() == nil {
+		p.Progress(i18n.FromError(err)) // The next build tries again.
 	}
 
 	if !j.skipped {

@@ -279,7 +279,7 @@ func (c *component) addLayer(ctx context.Context, e Engine, l mountLayer) error 
 	c.imageConfig.ID = id
 
 	err = errors.Join(s.Remember(fingerprint, id), snapshot.RemoveUnused(root),
-		e.KeepTags(ctx, ownName(c.tagPrefix()), KeptImages), e.KeepTags(ctx, ownName(c.privateTagPrefix()), KeptImages))
+		e.KeepTags(ctx, KeptImages, ownName(c.tagPrefix()), ownName(c.privateTagPrefix())))
 	if err != nil {
 		// The image is fine, and the next build tries again.
 		c.Progress(i18n.FromError(err))

@@ -377,7 +377,7 @@ func BuildStage(ctx context.Context, e Engine, q Request, component, stage strin
 
 	id, err := j.run(ctx)
 	if err == nil {
-		_ = e.KeepTags(ctx, c.privateTagPrefix(), 1) // The next build tries again.
+		_ = e.KeepTags(ctx, 1, c.privateTagPrefix()) // The next build tries again.
 	}
 
 	return id, err
