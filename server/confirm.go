@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/services"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -117,7 +120,7 @@ func checkRemoval(ctx context.Context, view deployment.View, volumes bool) error
 	return err
 }
 
-// removalSteps returns a text that lists the steps to remove an application, children first, and the number of steps.
+// removalSteps returns a text that lists the steps to remove an application, and the number of steps.
 func removalSteps(ctx context.Context, view deployment.View, volumes bool) (text i18n.Text, count int) {
 	app, err := view.App(ctx)
 	if err != nil {
@@ -125,19 +128,13 @@ func removalSteps(ctx context.Context, view deployment.View, volumes bool) (text
 	}
 
 	f := view.Current()
-	lines := []i18n.Text{i18n.Textf("%s in %s: these steps will be done:", f.Name, f.Environment)}
+	lines := []i18n.Text{i18n.Textf("To remove %s from %s, Roboconf will:", f.Name, f.Environment)}
 	_, _, err = f.OnHost().FindManager(ctx, "", f.Reference())
 
 	recipes := !errors.Is(err, api.ErrNoManager) || f.NeedsManagerToEnd(time.Now())
-	for _, st := range slices.Backward(app.Statuses) {
-		step := i18n.Textf("- undeploy %s (%s)", st.Path, st.Component)
-		if st.Machine {
-			step = i18n.Textf("- remove machine %s (%s)", st.Path, st.Component)
-		}
-
-		if st.State != lifecycle.NotDeployed && (st.Machine || recipes) {
-			lines = append(lines, i18n.Join("  ", step, i18n.Raw(st.Address)))
-		}
+	lines = append(lines, serviceRemovalSteps(app)...)
+	if !f.Platform().Containers { // a container goes with its service
+		lines = append(lines, hostRemovalSteps(app, f.Platform().Regional)...)
 	}
 
 	count = len(lines) - 1
@@ -154,6 +151,49 @@ func removalSteps(ctx context.Context, view deployment.View, volumes bool) (text
 	}
 
 	return i18n.Join("\n  ", lines...), count
+}
+
+// serviceRemovalSteps returns a step for each service that has a deployed replica.
+func serviceRemovalSteps(app api.App) (steps []i18n.Text) {
+	if app.Graph == nil { // the manager has not received the application yet
+		return nil
+	}
+
+	for _, service := range services.Of(&model.Application{Graph: app.Graph, Instances: app.Instances}).Services {
+		replicas := 0
+		for _, replica := range service.Copies {
+			if host, _ := app.Status(replica.Machine); host.State != lifecycle.NotDeployed {
+				replicas++
+			}
+		}
+
+		switch {
+		case replicas == 1:
+			steps = append(steps, i18n.Textf("- stop and remove %s", service.Name))
+		case replicas > 1:
+			steps = append(steps, i18n.Textf("- stop and remove %s (%d replicas)", service.Name, replicas))
+		}
+	}
+
+	return steps
+}
+
+// hostRemovalSteps returns a step for each deployed machine. Only in a cloud does the removal delete a server.
+func hostRemovalSteps(app api.App, inCloud bool) (steps []i18n.Text) {
+	for _, st := range app.Statuses {
+		if !st.Machine || st.State == lifecycle.NotDeployed {
+			continue
+		}
+
+		step := i18n.Textf("- release the host %s", path.Base(st.Path))
+		if inCloud {
+			step = i18n.Textf("- delete the server %s", path.Base(st.Path))
+		}
+
+		steps = append(steps, i18n.Join("  ", step, i18n.Raw(st.Address)))
+	}
+
+	return steps
 }
 
 // isProtected reports whether the environment is protected, according to either the caller or the stored record.

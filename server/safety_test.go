@@ -195,7 +195,7 @@ func TestQuestionBeforeDownListsWhatGoes(t *testing.T) {
 
 		const down = "POST /v1/applications/shop/down"
 		steps := d.refused(http.StatusPreconditionRequired, "confirmation_needed", down).Args["steps"].String()
-		if !strings.Contains(steps, "undeploy /vm/server") || !strings.Contains(steps, "remove machine /vm") {
+		if !strings.Contains(steps, "stop and remove server") || !strings.Contains(steps, "release the host vm") {
 			t.Error(steps)
 		}
 

@@ -105,7 +105,7 @@ func TestVolumesOfTheModelInACloud(t *testing.T) {
 		t.Errorf("a volume in use is removed: %s", said)
 	}
 
-	said = a.roboconf(t, "the volume "+id+" of /db is kept", "destroy", "--at", "cloud", a.dir)
+	said = a.roboconf(t, "The volume "+id+" of db is kept", "destroy", "--at", "cloud", a.dir)
 	contains(said, "costs until it is removed", "roboconf volume remove", " -e cloud "+id)
 	a.roboconf(t, id, "volume", "list", "--site", a.dir, "--at", "cloud")
 	a.roboconf(t, "data of /db: the one of 2", "plan", "--to", "cloud", a.dir)

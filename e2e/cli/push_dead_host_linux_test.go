@@ -100,7 +100,7 @@ func TestDeadHost(t *testing.T) {
 	clone := *p
 	clone.user = newUser(t)
 	clone.says(t, 1, "roboconf clean -e staging --lost", "plan")
-	p.says(t, 0, "the volume "+spare+":/srv/db of /db is kept", "destroy")
+	p.says(t, 0, "The volume "+spare+":/srv/db of db is kept", "destroy")
 	p.says(t, 0, "removed", "volume", "remove", first+":/srv/db")
 	clone.says(t, 0, "/db returns to its data on "+spare, "push", "--yes")
 	if got := p.Run(t, spare, "cat /srv/db/rows"); got != "precious\nnewer\n" {

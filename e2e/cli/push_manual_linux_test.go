@@ -75,7 +75,7 @@ func TestCommandsOfThePushManual(t *testing.T) {
 	if n < 10 || last == "" {
 		t.Fatalf("the pages have %d commands, and %q to remove the application", n, last)
 	}
-	if said := u.typed(t, folderFor(last), last, "staging"); !strings.Contains(said, "- remove machine /db (VM)") {
+	if said := u.typed(t, folderFor(last), last, "staging"); !strings.Contains(said, "- release the host db") {
 		t.Errorf("%s does not show what goes:\n%s", last, said)
 	}
 	hosts.CheckNoLeftovers(t)

@@ -191,13 +191,13 @@ redis.once("data", () => http.createServer((_, response) => response.end(page)).
 	p.expect(out, "built on node:22-slim", `listens on 127.0.0.1:5000; port \d+ is relayed to it`)
 
 	p.environ = online
-	p.expect(p.run("roboconf", "down"), "its volumes are kept")
+	p.expect(p.run("roboconf", "down"), "Its volumes are kept")
 	p.up()
 	p.expect(p.get("/"), " 2 xxx$")
 	p.run("roboconf", "init", "--keep", "starts.txt", "--keep", "notes")
 	p.up()
 	p.expect(p.get("/"), " 3 xxxx$")
-	p.expect(p.run("roboconf", "down"), "its volumes are kept")
+	p.expect(p.run("roboconf", "down"), "Its volumes are kept")
 	p.up()
 	p.expect(p.get("/"), " 4 xxxxx$")
 }

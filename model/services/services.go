@@ -100,3 +100,23 @@ func (m *Map) At(path string) *Service {
 	}
 	return nil
 }
+
+// NamesAt returns the names under which users know the instance at a path: its service, or the services on a machine.
+// An empty machine keeps its path.
+func (m *Map) NamesAt(path string) (names []string) {
+	if service := m.At(path); service != nil {
+		return []string{service.Name}
+	}
+
+	for _, service := range m.Services {
+		if slices.ContainsFunc(service.Copies, func(c Copy) bool { return c.Machine == path }) {
+			names = append(names, service.Name)
+		}
+	}
+
+	if names == nil {
+		return []string{path}
+	}
+
+	return names
+}

@@ -144,8 +144,7 @@ func (h Host) Down(
 	}
 
 	if (died || errors.Is(requestErr, api.ErrNoManager)) && f.Recipes == Run {
-		progress.Report("the manager is not running, so machines are removed without running their stop and " +
-			"undeploy recipes")
+		progress.Report("the manager is not running, so the services are removed without their stop and cleanup scripts")
 	}
 
 	if timeout := f.Platform().PendingTimeout; timeout != 0 {

@@ -109,7 +109,7 @@ func (l Lost) Err() error {
 // Remove removes the machines of a lost application. For the last application of a deployment, it also removes the
 // resources that the machines shared.
 func (l Lost) Remove(ctx context.Context, f Handle, progress func(i18n.Text)) error {
-	progress("its state was deleted, so machines are removed without running their stop and undeploy recipes")
+	progress("its state was deleted, so the services are removed without their stop and cleanup scripts")
 
 	isShared := slices.ContainsFunc(l, func(other Record) bool {
 		return other.Domain == f.Domain && other.Name != f.Name

@@ -28,6 +28,7 @@ func (s *Running) newUndeployment(wait time.Duration, progress removal.Progress)
 		Grace:       s.opt.Grace,
 		Output:      s.output.Follow,
 		Progress:    progress,
+		HasServers:  f.Platform().Regional && !f.Platform().Containers,
 		HasProxy:    s.proxy() != nil,
 	}
 
@@ -43,7 +44,7 @@ func (s *Running) newUndeployment(wait time.Duration, progress removal.Progress)
 		if f.Platform().Restarts &&
 			slices.ContainsFunc(s.Statuses(), func(st manager.Status) bool { return st.Unknown }) {
 			// Agents need time to find a manager that has moved.
-			progress.Report("waiting for the agents to connect")
+			progress.Report("waiting for the services to reconnect")
 			s.awaitAgents(ctx)
 		}
 

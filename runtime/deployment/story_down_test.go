@@ -34,7 +34,7 @@ func TestDownCancelsAHangingStart(t *testing.T) {
 		s.Request()
 		s.Reach(lifecycle.DeployedStarted, "/vm/server")
 		s.Reach(lifecycle.Starting, "/vm2/server")
-		wantNot(t, strings.Join(s.Remove(), "\n"), "by force|not undeployed cleanly")
+		wantNot(t, strings.Join(s.Remove(), "\n"), "by force|did not shut down cleanly")
 		synctest.Wait()
 		wantedState(t, fmt.Sprint(s.Events.Since(0)), `/vm2/server .*start: cancelled`,
 			`/vm/server UNDEPLOYING -> NOT_DEPLOYED`)
@@ -63,7 +63,7 @@ func TestDownKillsAHangingStop(t *testing.T) {
 				wantedState(t, strings.Join(s.Remove(), "\n"),
 					`^waiting for server to stop; it will be killed after `+
 						grace.String()+` without progress$`,
-					`^not undeployed cleanly: /vm/server: its recipe took too long$`)
+					`^server did not shut down cleanly: its recipe took too long$`)
 
 				if took := time.Since(began); took < grace || took > grace+5*time.Second {
 					t.Errorf("it took %s, want %s", took, grace)
@@ -82,7 +82,7 @@ func TestDownWithASilentAgent(t *testing.T) {
 		s.Expect("/vm2")
 		s.Infra.Unplug("/vm2")
 		s.Reach(lifecycle.Problem, "/vm2")
-		wantedState(t, strings.Join(s.Remove(), "\n"), `that do not respond: /vm2$`, `^stopping server$`)
+		wantedState(t, strings.Join(s.Remove(), "\n"), `^no response from server; skipping`, `^stopping server$`)
 		s.wantRemoved()
 	})
 }
@@ -98,7 +98,8 @@ func TestDownWithoutAManager(t *testing.T) {
 			progress += r.Text.String() + "\n"
 		})
 		s.Must(err)
-		wantedState(t, progress, "the manager is not running, so machines are removed without running their stop and undeploy recipes")
+		wantedState(t, progress,
+			"the manager is not running, so the services are removed without their stop and cleanup scripts")
 		s.wantRemoved()
 		if s.Memory.Exists(brokers.Embedded) {
 			t.Error("the broker is left")

@@ -261,7 +261,7 @@ func TestFailedUndeployEndsAnUpdate(t *testing.T) {
 		s.Edit(fixture.Instances, "name: server;", "name: other;")
 		wantError(t, s.update(forward).err, "rollout 3 is paused: /back/server: undeploy: exit code 4")
 		wantedState(t, s.planLines(), "remove instance /back/server")
-		wantedState(t, strings.Join(s.Remove(), "\n"), `^not undeployed cleanly: /back/server: undeploy: exit code 4$`)
+		wantedState(t, strings.Join(s.Remove(), "\n"), `^server did not shut down cleanly: undeploy: exit code 4$`)
 	})
 }
 

@@ -87,7 +87,7 @@ func (r Remains) EndMachines(ctx context.Context, application string, progress f
 	})
 
 	if len(left) > 0 {
-		progress(i18n.Textf("removing leftover machines: %d", len(left)))
+		progress(i18n.Textf("removing leftover containers or servers: %d", len(left)))
 	}
 
 	var mu sync.Mutex
@@ -131,7 +131,7 @@ func (r Remains) AwaitPending(ctx context.Context, st api.Status, timeout time.D
 	provider := r.Open(nil)
 	defer provider.Close()
 
-	progress("looking for machines that were being created")
+	progress("looking for containers or servers that were still being created")
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 

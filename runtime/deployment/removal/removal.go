@@ -11,8 +11,12 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 )
 
-func uncleanReport(what i18n.Text) api.Report {
-	return api.Report{Text: i18n.Textf("not undeployed cleanly: %s", what), Unclean: what}
+// uncleanReport says that a service did not shut down cleanly. Programs get the path of the instance instead.
+func uncleanReport(service, path string, reason i18n.Text) api.Report {
+	return api.Report{
+		Text:    i18n.Textf("%s did not shut down cleanly: %s", service, reason),
+		Unclean: i18n.Textf("%s: %s", path, reason),
+	}
 }
 
 // Progress receives the reports of a removal.

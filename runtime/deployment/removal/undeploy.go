@@ -68,6 +68,7 @@ type Undeployment struct {
 	State       *State
 	Grace       time.Duration // If it is zero, the constant Grace applies.
 	HasProxy    bool          // The application runs on one server, behind its proxy.
+	HasServers  bool          // The machines are servers in a cloud.
 	// Connect waits until agents can be reached. It is nil if recipes are simulated, and so need not be undone.
 	Connect func(context.Context) error
 	// Output follows what recipes print, which counts as progress.
@@ -95,10 +96,10 @@ func (u Undeployment) statuses() []manager.Status {
 
 // EndMachines removes the machines of the application, then deletes the application from the manager.
 func (u Undeployment) EndMachines(ctx context.Context) error {
-	if u.Environment == "" || u.HasProxy { // no server is removed
-		u.Progress.Report("cleaning up")
+	if u.HasServers {
+		u.Progress.Report("deleting the servers")
 	} else {
-		u.Progress.Report("removing machines")
+		u.Progress.Report("cleaning up")
 	}
 
 	if err := u.Manager.Shutdown(ctx, u.App); err != nil {
@@ -136,8 +137,8 @@ func (u Undeployment) undeploySoftware(ctx context.Context) error {
 	}
 
 	if len(silent) > 0 {
-		u.Progress.Report(i18n.Textf("skipping the undeploy recipes on machines that do not respond: %s",
-			strings.Join(silent, ", ")))
+		u.Progress.Report(i18n.Textf("no response from %s; skipping the cleanup scripts there",
+			serviceNames(app, silent)))
 	}
 
 	var tops []string
@@ -166,11 +167,13 @@ func (u Undeployment) undeploySoftware(ctx context.Context) error {
 	err := u.awaitProgress(ctx, func(st manager.Status) bool { return isUndeployPending(app, tops, st) })
 
 	for _, st := range u.statuses() {
+		name := serviceNames(app, []string{st.Path})
+
 		switch f := newFailure(app, st); {
 		case isStoppingOrUndeploying(st):
-			u.Progress(uncleanReport(i18n.Textf("%s: its recipe took too long", st.Path)))
+			u.Progress(uncleanReport(name, st.Path, "its recipe took too long"))
 		case f != nil && (f.Operation == lifecycle.Stop.String() || f.Operation == lifecycle.Undeploy.String()):
-			u.Progress(uncleanReport(i18n.Textf("%s: %s", st.Path, f)))
+			u.Progress(uncleanReport(name, st.Path, i18n.Textf("%s", f)))
 		}
 	}
 
@@ -262,7 +265,8 @@ func (u Undeployment) awaitProgress(ctx context.Context, pending func(manager.St
 	})
 
 	if within.Err() != nil {
-		return i18n.Errorf("timed out waiting for %s", api.Few(u.pendingPaths(pending)))
+		app, _ := u.Manager.App(u.App)
+		return i18n.Errorf("timed out waiting for %s", serviceNames(app, u.pendingPaths(pending)))
 	}
 
 	return err
@@ -282,7 +286,7 @@ func (u Undeployment) pendingPaths(pending func(manager.Status) bool) (paths []s
 	return paths
 }
 
-// serviceNames returns a short list of the services at some paths. A machine keeps its path.
+// serviceNames returns a short list of the services at some paths. A machine stands for the services on it.
 func serviceNames(app api.App, paths []string) string {
 	if app.Graph == nil { // the manager has already forgotten the application
 		return api.Few(paths)
@@ -291,12 +295,11 @@ func serviceNames(app api.App, paths []string) string {
 	all := services.Of(&model.Application{Graph: app.Graph, Instances: app.Instances})
 
 	var names []string
-	for _, name := range paths {
-		if service := all.At(name); service != nil {
-			name = service.Name
-		}
-		if !slices.Contains(names, name) {
-			names = append(names, name)
+	for _, path := range paths {
+		for _, name := range all.NamesAt(path) {
+			if !slices.Contains(names, name) {
+				names = append(names, name)
+			}
 		}
 	}
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/names"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/present"
@@ -17,7 +18,7 @@ import (
 
 // writeNotes prints the lines below the list of services. They say what needs attention, the most urgent first.
 func writeNotes(s cli.Streams, o Overview) {
-	st := o.Status
+	st := withServiceNames(o.Status)
 	selector := appdir.SelectorOfStatus(st)
 
 	writeContact(s, st, selector)
@@ -41,6 +42,25 @@ func writeNotes(s cli.Streams, o Overview) {
 	}
 
 	writeAutomationSummary(s, st, time.Now())
+}
+
+// withServiceNames returns a copy of a status whose messages about the whole deployment name services, and not paths.
+func withServiceNames(st api.Status) api.Status {
+	owners := names.NewOwners(st)
+	st.Rollout.ReasonText = owners.Reword(st.Rollout.ReasonText)
+
+	st.Alarms = slices.Clone(st.Alarms)
+	for k, alarm := range st.Alarms {
+		st.Alarms[k] = owners.Reword(alarm)
+	}
+
+	if st.Rollback != nil {
+		rollback := *st.Rollback
+		rollback.Cause = owners.Reword(rollback.Cause)
+		st.Rollback = &rollback
+	}
+
+	return st
 }
 
 // writeContact says why the states are unknown, if they are.
@@ -79,8 +99,9 @@ func writeFailures(s cli.Streams, o Overview, selector appdir.Selector) (causes 
 		}
 	}
 
+	owners := names.NewOwners(o.Status)
 	for _, cause := range causes {
-		s.Print("%s: %s", api.Few(services[cause]), cause)
+		s.Print("%s: %s", api.Few(services[cause]), owners.Reword(cause))
 	}
 
 	if len(withOutput) > 0 {
@@ -182,7 +203,7 @@ func writeUpdate(s cli.Streams, st api.Status, selector appdir.Selector, causes 
 	}
 
 	if st.Barrier.Cause == barrier.ImportMissing {
-		s.Print("%s", strings.TrimSpace(s.Text(barrierText(st.Barrier))))
+		s.Print("%s", strings.TrimSpace(s.Text(names.NewOwners(st).Reword(barrierText(st.Barrier)))))
 	}
 }
 
@@ -233,16 +254,17 @@ func writeHosts(s cli.Streams, st api.Status, selector appdir.Selector) {
 		}
 	}
 
+	owners := names.NewOwners(st)
 	for _, i := range st.Instances {
 		if i.Machine && i.Problem != "" && !i.Unknown && !explained[i.Path] {
-			s.Print("%s: %s", i.Path, i.Problem)
+			s.Print("%s", owners.Reword(i18n.Textf("%s: %s", i.Path, i.Problem)))
 		}
 	}
 
 	for _, line := range present.Activities(st.Waiting(), time.Now()) {
-		s.Print("%s", line)
+		s.Print("%s", owners.Reword(line))
 	}
 
-	fmt.Fprint(s.Out, s.Text("%s", TroubleText(st, selector, false)))
+	fmt.Fprint(s.Out, s.Text("%s", owners.Reword(TroubleText(st, selector, false))))
 	writeExpiry(s, st)
 }

@@ -130,7 +130,7 @@ func TestServicesShowTrouble(t *testing.T) {
 
 		"missing import": {func(st *api.Status) {
 			st.Barrier = barrier.ResultFor(barrier.ImportMissing, "/web")
-		}, []string{": unhealthy", "/web does not get the exports"}},
+		}, []string{": unhealthy", "web does not get the exports"}},
 
 		"overdue backup": {func(st *api.Status) {
 			st.Alarms = []i18n.Text{"the last backup is 3 days old"}
@@ -180,5 +180,22 @@ func TestServicesMentionARollback(t *testing.T) {
 	const want = "\nThe update to v3 failed and was rolled back to v2.\n  the job has failed\n  it may have migrated\n"
 	if got := listServices(t, st); !strings.HasSuffix(got, want) {
 		t.Errorf("got\n%s", got)
+	}
+}
+
+func TestServicesAreNamedInsteadOfPaths(t *testing.T) {
+	st := notes()
+	st.Alarms = []i18n.Text{i18n.Textf("%s write to %s", "/web/web, /postgresql", "/var/lib/data")}
+	st.Rollback = &api.Rollback{From: 3, To: 2, Cause: i18n.Textf("%s raised errors", "/web-surge/web")}
+
+	got := listServices(t, st)
+	for _, want := range []string{"\n  web raised errors\n", "web, postgresql write to /var/lib/data"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is missing in\n%s", want, got)
+		}
+	}
+
+	if cause := st.Rollback.Cause.String(); cause != "/web-surge/web raised errors" {
+		t.Errorf("the status itself has changed: %s", cause)
 	}
 }

@@ -1,6 +1,7 @@
 package display
 
 import (
+	"path"
 	"strings"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
@@ -17,26 +18,27 @@ func ReportKeptVolumes(s cli.Streams, selector appdir.Selector, r api.Removal) {
 
 	list := strings.TrimSpace(selector.CommandWith("volume list", ""))
 	if r.Volumes > len(r.CloudVolumes)+len(r.HostVolumes) {
-		s.Notify("its volumes are kept: see %s", list)
+		s.Notify("Its volumes are kept. To list them: %s", list)
 	}
 
 	var names []string
 	for _, v := range r.CloudVolumes {
 		names = append(names, v.Name)
-		s.Notify("the volume %s of %s is kept for the next deployment, and costs until it is removed", v.Name, v.Path)
+		s.Notify("The volume %s of %s is kept for the next deployment, and is billed until you remove it.",
+			v.Name, path.Base(v.Path))
 	}
 
 	for _, v := range r.HostVolumes {
 		if v.Stays != "" {
-			s.Notify("the volume %s of %s stays: %s", v.Name, v.Path, v.Stays)
+			s.Notify("The volume %s of %s cannot be removed: %s", v.Name, path.Base(v.Path), v.Stays)
 			continue
 		}
 		names = append(names, v.Name)
-		s.Notify("the volume %s of %s is kept for the next deployment", v.Name, v.Path)
+		s.Notify("The volume %s of %s is kept for the next deployment.", v.Name, path.Base(v.Path))
 	}
 
 	if names != nil {
-		s.Notify("to delete the data permanently: %s", selector.CommandWith("volume remove", shellword.Join(names...)))
+		s.Notify("To delete the data permanently: %s", selector.CommandWith("volume remove", shellword.Join(names...)))
 	}
 	if r.VolumesUnknown != "" {
 		s.Notify("warning: could not check for remaining volumes, which may cost money: %s; see %s",

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -83,6 +84,25 @@ func (o *Owners) Of(path string) Owner {
 
 	o.byPath[path] = Owner{Service: name, Label: name}
 	return o.byPath[path]
+}
+
+// listedPathPattern matches a path at the start of a value, or after a comma in a list.
+var listedPathPattern = regexp.MustCompile(`(^|, )/[^\s,]+`)
+
+// Reword returns a message of the manager with the names of services in place of their paths. Paths that belong to no
+// service, such as those of files, are left as they are.
+func (o *Owners) Reword(message i18n.Text) i18n.Text {
+	rewordItem := func(item string) string {
+		separator, rest, _ := strings.Cut(item, "/")
+		path := "/" + rest
+		if o.byStem[stem(path)] == "" {
+			return item
+		}
+
+		return separator + o.Of(path).Label
+	}
+
+	return message.MapRaw(func(value string) string { return listedPathPattern.ReplaceAllStringFunc(value, rewordItem) })
 }
 
 // replicaSuffixPattern matches what counts, rules and rollouts add to the names in a path.
