@@ -3,6 +3,7 @@ package present
 import (
 	"cmp"
 	"slices"
+	"strconv"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
@@ -57,6 +58,19 @@ func ReleaseTitle(n api.ReleaseName) i18n.Text {
 	}
 
 	return i18n.Textf("%s (%s)", title, n.Version)
+}
+
+// RunningVersion returns the name of what a deployment runs, such as "v3", or "" if it has no release. A rollback is a
+// release of its own, but users know its files by their first number, so it gets both: "v2 (restored as v4)".
+func RunningVersion(st api.Status) i18n.Text {
+	switch restored := st.RestoredRelease(); {
+	case st.Release.Number == 0:
+		return ""
+	case restored != 0:
+		return i18n.Textf("v%d (restored as v%d)", restored, st.Release.Number)
+	}
+
+	return i18n.Raw("v" + strconv.Itoa(st.Release.Number))
 }
 
 // ReleaseChanges says how a release differs from the previous release. lockFile is the generated file that lists its

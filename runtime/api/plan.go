@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -268,7 +269,12 @@ type AppVersion struct {
 	Applied time.Time `json:"applied"`           // when the files were applied
 	By      string    `json:"by,omitempty"`      // the user, if that is known
 	Plan    string    `json:"plan,omitempty"`    // the digest of the plan, if that is known
+	// Restores is set if the release is itself a rollback. It is the release that first had its files.
+	Restores int `json:"restores,omitempty"`
 }
+
+// Original returns the number of the release that first had these files.
+func (v AppVersion) Original() int { return cmp.Or(v.Restores, v.Release) }
 
 // Time formats the time at which the files were applied, in the local time zone.
 func (v AppVersion) Time() string { return v.Applied.Local().Format(time.DateTime) }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -69,6 +70,28 @@ func (n ReleaseName) Words() i18n.Text {
 
 // Name returns the name of the release.
 func (r Release) Name() ReleaseName { return ReleaseName{r.Number, r.Version} }
+
+// OriginalRelease returns the release that first had the files of the release with a number. It differs from number for
+// a rollback, and follows rollbacks to rollbacks as far as they are in the list, which is ordered from the oldest.
+func OriginalRelease(list []Release, number int) int {
+	for _, r := range slices.Backward(list) {
+		if r.Number == number && r.Returns != 0 {
+			number = r.Returns
+		}
+	}
+
+	return number
+}
+
+// RestoredRelease returns the release whose files are running after a rollback, or 0 if the current release is no
+// rollback. Older managers only report automatic rollbacks.
+func (s Status) RestoredRelease() int {
+	if s.Restores == 0 && s.Rollback != nil {
+		return s.Rollback.To
+	}
+
+	return s.Restores
+}
 
 // RolloutQuery selects the release whose rollout a client follows.
 type RolloutQuery struct {

@@ -60,6 +60,8 @@ type Status struct {
 	Endpoint string `json:"endpoint,omitempty"`
 	// Release is the release that the deployment should run.
 	Release ReleaseName `json:"release,omitzero"`
+	// Restores is set if that release is a rollback. It is the release that first had its files.
+	Restores int `json:"restores,omitempty"`
 	// Omitted are the services in the files that have not been created, because only other services were deployed.
 	Omitted []string `json:"omitted,omitempty"`
 	// Rollback is set if the manager created the current release in order to undo a failed one.

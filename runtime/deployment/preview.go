@@ -228,6 +228,7 @@ func (p *planner) completePlan(
 
 	if r := files.Target; r != nil {
 		c.version = &api.AppVersion{Release: r.Number, Applied: r.Applied, By: r.By, Plan: r.Plan}
+		c.version.Restores = files.Kept.RestoredBy(*r)
 		c.Notes = append(slices.Clip(c.Notes), planline.Notef(returnNote(*c.version)).About(planline.Detail))
 		if r.Result == api.ReleaseFailed || r.Result == api.ReleaseAborted {
 			c.Notes = append(c.Notes, planline.Warningf(r.Outcome()))

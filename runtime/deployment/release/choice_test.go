@@ -34,6 +34,23 @@ func TestBackAfterARollbackNamesTheEarlierRelease(t *testing.T) {
 	}
 }
 
+func TestRollbackToARollbackRestoresTheFirstRelease(t *testing.T) {
+	var list List
+	for i, returns := range []int{0, 0, 0, 2, 0, 4} {
+		list = append(list, Release{Release: api.Release{Number: i + 1, Returns: returns}})
+	}
+
+	for i, want := range []int{0, 0, 0, 2, 0, 2} {
+		if got := list.RestoredBy(list[i]); got != want {
+			t.Errorf("release %d restores %d, want %d", i+1, got, want)
+		}
+	}
+
+	if got := list[4:].RestoredBy(list[5]); got != 4 {
+		t.Errorf("without the older releases: got %d, want 4", got)
+	}
+}
+
 func TestRolloutThatFailedWithoutItsDatabaseIsPlannedAgain(t *testing.T) {
 	image := model.Policy{Run: model.RunImage, Image: true}
 	graph := fsmtest.Graph("VM target", "App < VM", "Db < VM")

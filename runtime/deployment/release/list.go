@@ -92,6 +92,16 @@ func (list List) find(number int) (Release, bool) {
 	return Release{}, false
 }
 
+// RestoredBy returns the release that first had the files of a rollback, or 0 if r is no rollback.
+func (list List) RestoredBy(r Release) int {
+	var releases []api.Release
+	for _, kept := range list {
+		releases = append(releases, kept.Release)
+	}
+
+	return api.OriginalRelease(releases, r.Returns)
+}
+
 // previousGood returns the last good release before the current one.
 func (list List) previousGood() (Release, bool) {
 	for _, r := range slices.Backward(list[:max(0, len(list)-1)]) {

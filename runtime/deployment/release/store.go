@@ -161,6 +161,7 @@ func (s *Store) Describe(app api.App) ([]api.Release, error) {
 func (s *Store) AddTo(st *api.Status, app api.App) {
 	kept, _ := s.List(app) // Plans and the list of releases report a damaged index.
 	st.Release = kept.Current().Name()
+	st.Restores = kept.RestoredBy(kept.Current())
 	st.Rollout = app.Rollout
 	st.Barrier = app.Barrier
 	st.Rollback = kept.automaticRollback()

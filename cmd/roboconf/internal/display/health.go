@@ -65,18 +65,16 @@ func healthOf(st api.Status) health {
 }
 
 // releaseWords returns the release and the commit for the headline, such as "v2, commit 9ac9f90".
-func releaseWords(release api.ReleaseName, origin api.Origin) i18n.Text {
-	if release.Number == 0 {
-		return ""
-	}
-
+func releaseWords(st api.Status, origin api.Origin) i18n.Text {
+	version := present.RunningVersion(st)
 	commit := fmt.Sprintf("%.7s", origin.Commit)
+
 	switch {
-	case commit == "":
-		return i18n.Raw(fmt.Sprintf("v%d", release.Number))
+	case version == "", commit == "":
+		return version
 	case origin.Modified:
-		return i18n.Textf("v%d, commit %s with local changes", release.Number, commit)
+		return i18n.Textf("%s, commit %s with local changes", version, commit)
 	}
 
-	return i18n.Textf("v%d, commit %s", release.Number, commit)
+	return i18n.Textf("%s, commit %s", version, commit)
 }

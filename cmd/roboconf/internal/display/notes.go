@@ -196,7 +196,7 @@ func writeUpdate(s cli.Streams, st api.Status, selector appdir.Selector, causes 
 	}
 
 	if st.Rollback != nil && !r.Open() {
-		s.Print("The update to v%d failed and was rolled back to v%d.", st.Rollback.From, st.Rollback.To)
+		s.Print("The update to v%d failed and was rolled back to v%d.", st.Rollback.From, st.RestoredRelease())
 		for _, line := range append([]i18n.Text{st.Rollback.Cause}, st.Rollback.Warnings...) {
 			s.Print("  %s", line)
 		}

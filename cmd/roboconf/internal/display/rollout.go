@@ -49,7 +49,13 @@ func writeRelease(s cli.Streams, st api.Status) {
 		s.Print(name)
 	}
 
-	if st.Rollback != nil && !r.Open() {
-		s.Print(i18n.Join("\n  ", present.RolledBack(*st.Rollback), st.Rollback.Cause))
+	switch {
+	case r.Open():
+	case st.Rollback != nil:
+		rollback := *st.Rollback
+		rollback.To = st.RestoredRelease()
+		s.Print(i18n.Join("\n  ", present.RolledBack(rollback), rollback.Cause))
+	case st.Restores != 0:
+		s.Print("Rolled back to %s.", present.RunningVersion(st))
 	}
 }

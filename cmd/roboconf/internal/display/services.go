@@ -68,7 +68,7 @@ func writeHeadline(s cli.Streams, o Overview) {
 	health := healthOf(st)
 	painted := i18n.Raw(s.Styles().Paint(health.role, s.Text(health.words)))
 
-	s.Print("%s (%s): %s", st.Name, place, i18n.Join(", ", painted, releaseWords(st.Release, o.Origin)))
+	s.Print("%s (%s): %s", st.Name, place, i18n.Join(", ", painted, releaseWords(st, o.Origin)))
 
 	if st.Endpoint != "" {
 		fmt.Fprintln(s.Out, st.Endpoint)

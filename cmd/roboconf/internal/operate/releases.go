@@ -93,6 +93,7 @@ func listReleases(ctx context.Context, s cli.Streams, d reach.Deployed, format s
 
 	var rows [][]string
 	for _, r := range list {
+		r.Returns = api.OriginalRelease(list, r.Returns)
 		rows = append(rows, []string{
 			strconv.Itoa(r.Number), r.Applied.Local().Format(time.DateTime), cmp.Or(r.By, "-"),
 			cmp.Or(r.Version, "-"), s.Text(present.ReleaseState(r)),
@@ -101,6 +102,11 @@ func listReleases(ctx context.Context, s cli.Streams, d reach.Deployed, format s
 	}
 
 	err = s.Styles().Table(s.Cleaned().Out, head, rows, nil)
+
+	if last := list[len(list)-1]; last.Returns != 0 {
+		st := api.Status{Release: last.Name(), Restores: api.OriginalRelease(list, last.Returns)}
+		s.Notify("Current release: %s", present.RunningVersion(st))
+	}
 
 	for _, r := range list {
 		if r.Result == api.ReleaseAborted && r.Reason != "" {

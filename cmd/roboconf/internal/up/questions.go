@@ -72,7 +72,7 @@ func (q questions) confirmLoss(ctx context.Context, p workflow.Proposal) error {
 // approvalQuestion returns the prompt that asks whether to apply a plan. A rollback has a question of its own.
 func approvalQuestion(p workflow.Proposal, question i18n.Text) i18n.Text {
 	if v := p.Version; v != nil {
-		question = i18n.Textf("Roll back to v%d, from %s?", v.Release, v.Time())
+		question = i18n.Textf("Roll back to v%d, from %s?", v.Original(), v.Time())
 	} else if p.Request.Back {
 		question = "Roll back?"
 	}

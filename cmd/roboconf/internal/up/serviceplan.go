@@ -74,7 +74,7 @@ func (v *serviceView) heading(p workflow.Proposal) i18n.Text {
 	case v.dryRun:
 		heading = i18n.Textf("Plan for %s", v.placeOf(p.App))
 	case p.Version != nil:
-		heading = i18n.Textf("Rolling back %s to v%d", v.placeOf(p.App), p.Version.Release)
+		heading = i18n.Textf("Rolling back %s to v%d", v.placeOf(p.App), p.Version.Original())
 	case v.environment != "":
 		heading = i18n.Textf("Deploying %s to %s", p.App, v.environment)
 	case p.New:

@@ -1,7 +1,6 @@
 package up
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -103,13 +102,14 @@ func (v *serviceView) printSuccess(o workflow.Outcome) {
 		v.out.print("Nothing to roll back: that release is already running.")
 		v.out.notify("To choose another one, see %s", v.out.selector.Command("releases"))
 	case p.Version != nil:
-		v.out.print("Rolled back to v%d, as release v%d.", p.Version.Release, st.Release.Number)
+		st.Restores = p.Version.Original() // older managers do not say it
+		v.out.print("Rolled back to %s.", present.RunningVersion(st))
 	case st.Environment != "" && isUnchanged:
-		v.out.print("%s is up to date.", i18n.Textf("%s %s", v.placeOf(st.Name), versionOf(st)))
+		v.out.print("%s is up to date.", i18n.Textf("%s %s", v.placeOf(st.Name), present.RunningVersion(st)))
 	case st.Environment != "" && p.New:
-		v.out.print("Deployed %s.", versionOf(st))
+		v.out.print("Deployed %s.", present.RunningVersion(st))
 	case st.Environment != "":
-		v.out.print("Deployed %s. To undo: %s", versionOf(st), v.out.selector.Command("rollback"))
+		v.out.print("Deployed %s. To undo: %s", present.RunningVersion(st), v.out.selector.Command("rollback"))
 	}
 
 	if st.Environment == "" {
@@ -145,7 +145,7 @@ func (v *serviceView) printFailingPage(o workflow.Outcome) {
 
 // printLabAddress prints that a lab is running, and on which ports.
 func (v *serviceView) printLabAddress(st api.Status, isUnchanged bool) {
-	release := strings.TrimSpace(st.Name + " " + versionOf(st))
+	release := i18n.Join(" ", i18n.Raw(st.Name), present.RunningVersion(st))
 	address := addressOf(st)
 
 	switch {
@@ -167,15 +167,6 @@ func (v *serviceView) printLabAddress(st api.Status, isUnchanged bool) {
 			}
 		}
 	}
-}
-
-// versionOf returns the name of the current release, such as v3, or "" if the manager is too old to have releases.
-func versionOf(st api.Status) string {
-	if st.Release.Number == 0 {
-		return ""
-	}
-
-	return fmt.Sprintf("v%d", st.Release.Number)
 }
 
 // addressOf returns the address of an application as it is written in a sentence, or "".
@@ -264,11 +255,11 @@ func (v *serviceView) printRolledBack(st api.Status) {
 
 	switch address := addressOf(st); {
 	case address == "":
-		v.out.print("Update failed; rolled back to v%d, which is running.", st.Rollback.To)
+		v.out.print("Update failed; rolled back to v%d, which is running.", st.RestoredRelease())
 	case v.plan.Seamless():
-		v.out.print("Update failed; rolled back to v%d, which is still serving %s", st.Rollback.To, address)
+		v.out.print("Update failed; rolled back to v%d, which is still serving %s", st.RestoredRelease(), address)
 	default:
-		v.out.print("Update failed; rolled back to v%d, which is serving %s", st.Rollback.To, address)
+		v.out.print("Update failed; rolled back to v%d, which is serving %s", st.RestoredRelease(), address)
 	}
 
 	for _, warning := range st.Rollback.Warnings {
