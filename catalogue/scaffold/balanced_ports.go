@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/properties"
 )
 
-// followBalancedPorts handles the host ports that the project has changed after scaling has moved them to a load
+// followBalancedPorts handles the ports that the project has changed after scaling has moved them to a load
 // balancer. It removes those ports from the generated recipes in before and after, so that they are not merged, and
 // returns the user's files in which the balancer has the new ports.
 func followBalancedPorts(model string, before, after map[string]string) (edited map[string]string, err error) {

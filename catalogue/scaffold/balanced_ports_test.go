@@ -54,9 +54,31 @@ func TestPortThatTheUserGaveTheBalancerIsKept(t *testing.T) {
 	p.wantQuiet(forLab)
 }
 
-func TestChangedContainerPortDoesNotCloseTheBalancer(t *testing.T) {
+func TestChangedContainerPortReachesTheBalancer(t *testing.T) {
+	const graph = "roboconf/graph/main.graph"
 	p := scaledProject(t)
 
 	p.replace("compose.yaml", ":5000", ":6000")
+	p.refresh(forLab)
+	p.wantIn(p.read(instances), "ports: 13000:80;")
+	p.wantIn(p.read(graph), "exports: ip, port = 6000;")
+	p.wantIn(p.read(webRecipe), "web = 6000")
+	p.wantNotIn(p.read(webRecipe), "ports")
+	p.wantQuiet(forLab)
+
+	// Both ports change at once, and the path of the user's readiness check stays.
+	p.replace(webRecipe, "web = 6000", "web = 6000/health")
+	p.replace("compose.yaml", "13000:6000", "13005:7000")
+	p.refresh(forLab)
+	p.wantIn(p.read(instances), "ports: 13005:80;")
+	p.wantIn(p.read(graph), "exports: ip, port = 7000;")
+	p.wantIn(p.read(webRecipe), "web = 7000/health")
+	p.wantQuiet(forLab)
+}
+
+func TestAmbiguousContainerPortDoesNotCloseTheBalancer(t *testing.T) {
+	p := scaledProject(t)
+
+	p.replace("compose.yaml", `"13000:5000"`, `"13000:6000", "13001:7000"`)
 	p.wantRefusal(forLab, "conflict", "13000:6000")
 }
