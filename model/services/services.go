@@ -85,7 +85,7 @@ func (m *Map) Named(name string) *Service {
 // BalancersOf returns the names of the load balancers that forward requests to a service.
 func (m *Map) BalancersOf(name string) (balancers []string) {
 	for _, d := range m.Dependencies {
-		if d.To == name && slices.Contains(d.Prefixes, backendPrefix) {
+		if d.To == name && d.isBackend() {
 			balancers = append(balancers, d.From)
 		}
 	}

@@ -107,3 +107,40 @@ func TestAnotherPlaceOfDataIsALoss(t *testing.T) {
 		}
 	}
 }
+
+func TestLoadBalancerHasNoDataToLose(t *testing.T) {
+	t.Parallel()
+
+	backends := []model.Import{{Prefix: "http-backend"}}
+	g := model.NewGraph([]*model.Component{
+		{Name: "VM", Installer: model.Ref{Name: "target"}},
+		{Name: "HAProxy", Imports: backends},
+		{Name: "OwnProxy", Imports: backends},
+		{Name: "Nginx"}, // a web server of the user's
+	}, nil)
+
+	for components, loses := range map[string]bool{
+		"HAProxy": false, "OwnProxy": true, "Nginx": true, "HAProxy Nginx": true,
+	} {
+		machine := &model.Instance{Name: "vm", Component: "VM"}
+		for name := range strings.FieldsSeq(components) {
+			machine.Children = append(machine.Children, &model.Instance{Name: name, Component: name})
+		}
+
+		c := Plan{deployedFiles: &template.Template{App: &model.Application{Graph: g}}}
+		c.Before.Graph = g
+		c.Before.Instances = []*model.Instance{machine}
+		c.Before.Statuses = []manager.Status{{Path: "/vm", Machine: true}}
+		c.Diff.Steps = []plan.Step{{Number: 1, Kind: plan.Undeploy, Path: "/vm", Destroy: true}}
+
+		new(planner).findLosses(t.Context(), &c, release.Choice{}, writtenFilesCache{})
+		if (c.losses[1] != "") != loses {
+			t.Errorf("%s: the loss is %q", components, c.losses[1])
+		}
+
+		c.Diff.Machines = []string{"/vm"}
+		if notes := new(planner).replacementNotes(c); (notes != nil) != loses {
+			t.Errorf("%s: the warnings are %v", components, notes)
+		}
+	}
+}

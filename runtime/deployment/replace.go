@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/services"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -99,10 +100,12 @@ func engineReplacementReason(
 	return reason, nil
 }
 
-// replacementNotes warns about what the replaced machines lose. A machine with an image keeps what Compose would keep.
+// replacementNotes warns about what the replaced machines lose. A machine with an image keeps what Compose would keep,
+// and a load balancer has nothing to lose.
 func (p *planner) replacementNotes(c Plan) []planline.Line {
 	losing := slices.DeleteFunc(slices.Clone(c.Diff.Machines), func(path string) bool {
-		return c.Before.Requested[path][model.DockerImageID] != ""
+		isImage := c.Before.Requested[path][model.DockerImageID] != ""
+		return isImage || services.IsBareBalancer(c.Before.Graph, model.Find(c.Before.Instances, path))
 	})
 	if len(losing) == 0 {
 		return nil

@@ -204,7 +204,7 @@ func (r *result) addLosses() {
 	for _, step := range s.Plan.Steps {
 		spared := harmless[step.Path] || s.Plan.Surge[step.Path] != "" || runsImage(s.Old, step.Path)
 		destroys := step.Kind == plan.Undeploy && step.Destroy
-		if destroys && !spared && !isStandIn(s.Old, step.Path) {
+		if destroys && !spared && !hasNoData(s.Old, step.Path) {
 			r.Losses = append(r.Losses, api.Loss{Number: shownNumber(s.Plan, step.Number), Path: step.Path})
 			r.Lost = r.Losses[0].Number
 		}
@@ -273,13 +273,13 @@ func runsImage(app *model.Application, machine string) bool {
 	return i != nil && len(i.Children) == 1 && app.Graph.Policy(i.Children[0].Component).Image
 }
 
-// isStandIn reports whether an instance only stands for a service that exists elsewhere, so that it has no data.
-func isStandIn(app *model.Application, path string) bool {
+// hasNoData reports whether an instance is a load balancer, or only stands for a service that exists elsewhere.
+func hasNoData(app *model.Application, path string) bool {
 	if app == nil {
 		return false
 	}
 	i := model.Find(app.Instances, path)
-	return i != nil && model.IsStandIn(i)
+	return i != nil && (model.IsStandIn(i) || services.IsBareBalancer(app.Graph, i))
 }
 
 // isSimulated reports whether a step has an operation in the simulation, where the application already exists and has
