@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/packages"
 )
 
 // Summary returns the lines that describe a conversion: its services, their mounts, and the findings.
@@ -229,6 +230,15 @@ func (p *Plan) Outcome(applied bool) i18n.Text {
 	}
 
 	return i18n.Textf("Would update %s", model)
+}
+
+// PackagesNote explains the folder that has most of the files of a new model. It returns "" if there is no such folder.
+func (p *Plan) PackagesNote() i18n.Text {
+	if !isFile(filepath.Join(p.Model, packages.LockFile)) {
+		return ""
+	}
+
+	return "Most of it is packages/, the supporting services. You never edit those files."
 }
 
 // CommitAdvice says which files of a new model belong in version control.

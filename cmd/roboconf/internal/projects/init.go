@@ -134,6 +134,10 @@ func (o initOptions) writeModel(ctx context.Context, s cli.Streams, root string)
 	lines := append(p.Report(), p.Outcome(!o.dryRun))
 	if p.New && !o.dryRun {
 		lines = append(lines, p.CommitAdvice())
+
+		if note := p.PackagesNote(); note != "" {
+			lines = append(lines, note)
+		}
 	}
 
 	_, err = fmt.Fprintln(s.Cleaned().Out, strings.Join(s.Texts(lines...), "\n"))
