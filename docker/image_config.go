@@ -168,6 +168,23 @@ func (e *Engine) Tag(ctx context.Context, id string, tags []string) error {
 	return nil
 }
 
+// TagsIn returns the sorted tags in the repositories that match a pattern such as NAME.*.
+func (e *Engine) TagsIn(ctx context.Context, pattern string) (tags []string, err error) {
+	found, err := e.api.ImageList(ctx, client.ImageListOptions{Filters: client.Filters{}.Add("reference", pattern)})
+	if err != nil {
+		return nil, i18n.Errorf("list the images %s: %w", pattern, err)
+	}
+
+	for _, i := range found.Items {
+		for _, tag := range i.RepoTags {
+			tags = append(tags, FamiliarName(strings.TrimPrefix(tag, "localhost/"))) // Podman puts a host first
+		}
+	}
+
+	slices.Sort(tags)
+	return slices.Compact(tags), nil
+}
+
 // KeepTags removes the oldest tags that begin with each of the prefixes, such as NAME:lab-, until limit tags with that
 // prefix are left. The engine keeps an image that a container uses. There must be at least one prefix.
 func (e *Engine) KeepTags(ctx context.Context, limit int, prefixes ...string) error {

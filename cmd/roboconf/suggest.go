@@ -168,8 +168,6 @@ func flagAdvice(cmd *cobra.Command, typed string) i18n.Text {
 		return "this command has no dry run, so nothing was done"
 	case typed == "json":
 		return "this command has no JSON output"
-	case typed == "rmi":
-		return "images are always kept; remove them with docker image rm"
 	}
 
 	return ""

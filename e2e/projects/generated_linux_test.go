@@ -200,6 +200,11 @@ redis.once("data", () => http.createServer((_, response) => response.end(page)).
 	p.expect(p.run("roboconf", "down"), "Its volumes are kept")
 	p.up()
 	p.expect(p.get("/"), " 4 xxxxx$")
+
+	p.expect(p.run("roboconf", "down", "--rmi", "local"), `Removed \d+ built image`)
+	if again := p.run("roboconf", "down", "--rmi", "all", "--dry-run"); strings.Contains(again, "built image") {
+		t.Errorf("images are left:\n%s", again)
+	}
 }
 
 // Two processes have each written their own copy of three files, which then move to one volume. The user saves a

@@ -240,15 +240,20 @@ func slug(text string) string {
 // tagPrefix returns the name of a built image without its ID. Each environment has its own tags, so that the builds of
 // a lab never remove the image of a release.
 func (c *component) tagPrefix() string {
-	return "roboconf/" + slug(c.Template.Name) + "." + slug(c.name) + ":" + slug(cmp.Or(c.Environment, "lab")) + "-"
+	return repositoryPrefix(c.Template.Name) + slug(c.name) + ":" + slug(cmp.Or(c.Environment, "lab")) + "-"
 }
+
+func repositoryPrefix(application string) string { return "roboconf/" + slug(application) + "." }
 
 // privateTagPrefix is like tagPrefix, but specific to this folder and user. This second tag keeps an image alive when
 // the builds of another project with the same name remove the shared tag. Locks contain the shared tag, because it is
 // the same for everyone who pushes.
-func (c *component) privateTagPrefix() string {
-	sum := sha256.Sum256([]byte(c.Cache + "\x00" + c.Source))
-	return fmt.Sprintf("%s%x-", c.tagPrefix(), sum[:3])
+func (c *component) privateTagPrefix() string { return c.tagPrefix() + c.folderMark() + "-" }
+
+// folderMark returns the part of a private tag that identifies the folder and the user.
+func (q Request) folderMark() string {
+	sum := sha256.Sum256([]byte(q.Cache + "\x00" + q.Source))
+	return fmt.Sprintf("%x", sum[:3])
 }
 
 func (c *component) tagFor(id string) string { return tagWithID(c.tagPrefix(), id) }

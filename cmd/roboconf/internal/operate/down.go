@@ -29,6 +29,7 @@ type downOptions struct {
 	streams               cli.Streams
 	host                  *reach.Host
 	volumes, dryRun, json bool
+	images                string // the value of --rmi
 }
 
 // removalResult is what down and destroy print as JSON.
@@ -44,7 +45,7 @@ func DownCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Use:   "down [DIR|NAME]",
 		Short: "Stop and remove the application",
 		Long: "Stops the application and removes its containers and its release history. Volumes are kept " +
-			"unless you add -v. Images are always kept.\n\n" +
+			"unless you add -v, and the images that were built for it unless you add --rmi local.\n\n" +
 			"Inside a project, down acts on the application that runs on this computer; use roboconf destroy for " +
 			"an environment. Outside of any project, it acts on the only deployment and names it first. If that " +
 			"is in an environment, a terminal asks for the name of the environment.\n\n" +
@@ -64,6 +65,11 @@ func DownCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func (o *downOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP(&o.volumes, "volumes", "v", false,
 		"also delete the volumes with their data, the generated passwords and the reserved ports")
+	cmd.Flags().StringVar(&o.images, "rmi", "",
+		"local or all: also remove the images that were built for it; pulled images are kept")
+	cli.CompleteWords(cmd, "rmi", "local", "all")
+	cmd.Flags().IntP("timeout", "t", 0, "")
+	cmd.Flag("timeout").Hidden = true
 	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "show what would be removed, and change nothing")
 	cli.JSONFlag(cmd, &o.json)
 	reach.AddConfirm(cmd)
@@ -77,6 +83,10 @@ func (o downOptions) run(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 && h.IsService(args[0]) {
 		return i18n.Errorf("%s removes the whole application; to stop one service, run: %s", cmd.CommandPath(),
 			shellword.Join("roboconf", "stop", args[0]))
+	}
+
+	if err := o.checkComposeFlags(cmd.Flags().Changed("timeout")); err != nil {
+		return err
 	}
 
 	root, err := deployment.Root(os.Getenv)
@@ -102,7 +112,7 @@ func (o downOptions) run(cmd *cobra.Command, args []string) error {
 	}
 
 	if o.dryRun {
-		return errors.Join(o.preview(cmd, d), disconnect())
+		return errors.Join(o.removeImages(cmd.Context(), d), o.preview(cmd, d), disconnect())
 	}
 
 	if o.volumes || byDefault {
@@ -112,6 +122,11 @@ func (o downOptions) run(cmd *cobra.Command, args []string) error {
 	}
 
 	err = o.remove(cmd.Context(), d, api.RemovalRequest{Lost: lostHosts(cmd), Volumes: o.volumes})
+	if err == nil {
+		err = o.removeImages(cmd.Context(), d)
+		return errors.Join(err, disconnect())
+	}
+
 	if !errors.Is(err, api.ErrNoDeployment) {
 		return errors.Join(err, disconnect())
 	}
@@ -120,6 +135,10 @@ func (o downOptions) run(cmd *cobra.Command, args []string) error {
 	s.Notify("%s There is nothing to stop.", notDeployedText(name, d.Environment))
 
 	err = errors.Join(disconnect(), handleLeftoverVolumes(cmd, s, h, reference, o.volumes))
+	if err == nil {
+		err = o.removeImages(cmd.Context(), d)
+	}
+
 	if err != nil || !o.json {
 		return err
 	}
@@ -213,8 +232,8 @@ func (o downOptions) remove(ctx context.Context, d reach.Deployed, q api.Removal
 
 	display.ReportKeptVolumes(s, d.Selector(), removal)
 
-	if err == nil && q.Volumes && removal.Environment == "" && build.MayHaveImages(removal.Source) {
-		s.Notify("Its volumes are deleted. Its images are kept; docker image ls lists them.")
+	if err == nil && q.Volumes && o.images == "" && removal.Environment == "" && build.MayHaveImages(removal.Source) {
+		s.Notify("Its volumes are deleted. To remove its images too: %s --rmi local", d.Selector().Removal())
 	}
 
 	if err == nil && removal.Unclean != nil && removal.Environment != "" {
