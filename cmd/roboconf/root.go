@@ -125,10 +125,9 @@ func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	operating := []*cobra.Command{
 		why, whatIf, logs, shell, operate.LettersCommand(s, h), operate.FaultCommand(s, h), operate.DoCommand(s, h),
 		operate.RunCommand(s, h), open, access.TokenCommand(s, h), exec, forward, operate.GiveUpCommand(s, h),
-		status, control.RestartCommand(s, h), control.StopCommand(s, h), control.StartCommand(s, h),
-		control.ScaleCommand(s, h), operate.CpCommand(s, h),
-		access.PortCommand(s, h),
+		status, control.ScaleCommand(s, h), operate.CpCommand(s, h), access.PortCommand(s, h),
 	}
+	operating = append(operating, control.Commands(s, h)...)
 
 	reach.AddEnvironmentFlag(s, slices.Concat(deployed, operating)...)
 

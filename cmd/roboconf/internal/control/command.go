@@ -32,50 +32,55 @@ const exitCodeHelp = "The exit code is 0 if every service has reached the reques
 // defaultTimeout is long enough for a slow start, and still ends a script that would otherwise wait forever.
 const defaultTimeout = 10 * time.Minute
 
-// RestartCommand returns roboconf restart.
-func RestartCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	return newCommand(s, h, restart, &cobra.Command{
-		Use:   "restart [SERVICE...]",
-		Short: "Restart services, one replica at a time",
-		Long: "Restarts the named services, or all of them, and waits until they are ready. Replicas restart one at " +
-			"a time, and each leaves the load balancer first. If one does not come back, the others are left " +
-			"running. A service with a single replica is unavailable while it restarts.\n" +
-			"\n" +
-			"A job that has finished, such as a migration, only runs again if you name it. A restart does not apply " +
-			"changes to your files; use roboconf up or roboconf deploy for that.\n" +
-			"\n" + consentHelp + "\n" + exitCodeHelp,
-		Example: "  roboconf restart web\n  roboconf restart web-2\n  roboconf restart web worker -e prod",
-	})
+const restartHelp = "Restarts the named services, or all of them, and waits until they are ready. Replicas restart " +
+	"one at a time, and each leaves the load balancer first. If one does not come back, the others are left " +
+	"running. A service with a single replica is unavailable while it restarts.\n" +
+	"\n" +
+	"A job that has finished, such as a migration, only runs again if you name it. A restart does not apply " +
+	"changes to your files; use roboconf up or roboconf deploy for that.\n" +
+	"\n" + consentHelp
+
+const stopHelp = "Stops the named services, or all of them, and says what that means for the services that depend " +
+	"on them. Containers, volumes and servers are kept. Jobs that have finished are left alone.\n" +
+	"\n" +
+	"roboconf start brings the services back, and so do roboconf up and roboconf deploy. To remove the " +
+	"application, use roboconf down.\n" +
+	"\n" + consentHelp
+
+const startHelp = "Starts the named services, or all that are stopped or have failed, and waits until they are " +
+	"ready. The services that they need are started too. Jobs that have finished do not run again.\n" +
+	"\n" +
+	"The application must already be deployed. To create it or to apply changes, use roboconf up or " +
+	"roboconf deploy.\n"
+
+// commandHelp has the help of the command for each action.
+var commandHelp = []struct {
+	action               action
+	short, long, example string
+}{
+	{
+		restart, "Restart services, one replica at a time", restartHelp,
+		"  roboconf restart web\n  roboconf restart web-2\n  roboconf restart web worker -e prod",
+	},
+	{
+		stop, "Stop services without removing them", stopHelp,
+		"  roboconf stop worker\n  roboconf stop postgresql --dry-run\n  roboconf stop",
+	},
+	{start, "Start services that are stopped", startHelp, "  roboconf start worker\n  roboconf start -e prod"},
 }
 
-// StopCommand returns roboconf stop.
-func StopCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	return newCommand(s, h, stop, &cobra.Command{
-		Use:   "stop [SERVICE...]",
-		Short: "Stop services without removing them",
-		Long: "Stops the named services, or all of them, and says what that means for the services that depend on " +
-			"them. Containers, volumes and servers are kept. Jobs that have finished are left alone.\n" +
-			"\n" +
-			"roboconf start brings the services back, and so do roboconf up and roboconf deploy. To remove the " +
-			"application, use roboconf down.\n" +
-			"\n" + consentHelp + "\n" + exitCodeHelp,
-		Example: "  roboconf stop worker\n  roboconf stop postgresql --dry-run\n  roboconf stop",
-	})
-}
+// Commands returns roboconf restart, stop and start.
+func Commands(s cli.Streams, h *reach.Host) (commands []*cobra.Command) {
+	for _, help := range commandHelp {
+		commands = append(commands, newCommand(s, h, help.action, &cobra.Command{
+			Use:     string(help.action) + " [SERVICE...]",
+			Short:   help.short,
+			Long:    help.long + "\n" + exitCodeHelp,
+			Example: help.example,
+		}))
+	}
 
-// StartCommand returns roboconf start.
-func StartCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	return newCommand(s, h, start, &cobra.Command{
-		Use:   "start [SERVICE...]",
-		Short: "Start services that are stopped",
-		Long: "Starts the named services, or all that are stopped or have failed, and waits until they are ready. " +
-			"The services that they need are started too. Jobs that have finished do not run again.\n" +
-			"\n" +
-			"The application must already be deployed. To create it or to apply changes, use roboconf up or " +
-			"roboconf deploy.\n" +
-			"\n" + exitCodeHelp,
-		Example: "  roboconf start worker\n  roboconf start -e prod",
-	})
+	return commands
 }
 
 // options are the flags that the commands of this package share.

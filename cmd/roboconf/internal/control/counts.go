@@ -15,6 +15,8 @@ type count struct {
 	Service string `json:"service"`
 	From    int    `json:"from"` // the number in the files
 	To      int    `json:"to"`
+
+	newBalancer string // the load balancer that the service gets with this count, if any
 }
 
 // parseCounts reads the arguments of roboconf scale: SERVICE=N or SERVICE N, any number of times. It also accepts the

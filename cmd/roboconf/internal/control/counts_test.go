@@ -33,7 +33,13 @@ func TestParseCounts(t *testing.T) {
 		"wbe=2":              "Did you mean web?",
 	} {
 		counts, err := parseCounts(files, strings.Fields(line))
-		got := fmt.Sprint(counts)
+
+		var rows []string
+		for _, c := range counts {
+			rows = append(rows, fmt.Sprintf("{%s %d %d}", c.Service, c.From, c.To))
+		}
+
+		got := fmt.Sprint(rows)
 		if (err == nil && got != want) || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%q: got %s, %v; want %s", line, got, err, want)
 		}
@@ -47,5 +53,22 @@ func TestModelIsOnlyKeptIfItsReleaseStays(t *testing.T) {
 
 	if hasTakenRelease(before, before) || hasTakenRelease(before, rolledBack) || !hasTakenRelease(before, begun) {
 		t.Error("only a release that has begun and was not rolled back is taken")
+	}
+}
+
+func TestScaleTellsItsOwnChangesFromPendingOnes(t *testing.T) {
+	counts := []count{{Service: "web", newBalancer: "haproxy"}, {Service: "worker"}}
+
+	for change, want := range map[api.ServiceChange]bool{
+		{Name: "web", Action: api.ServiceUpdate}:     true,
+		{Name: "haproxy", Action: api.ServiceCreate}: true,
+		{Name: "worker", Action: api.ServiceScale}:   true,
+		{Name: "worker", Action: api.ServiceUpdate}:  false,
+		{Name: "db", Action: api.ServiceUpdate}:      false,
+		{Name: "mail", Action: api.ServiceScale}:     false,
+	} {
+		if got := isCausedBy(counts, change); got != want {
+			t.Errorf("%s %s: got %t", change.Action, change.Name, got)
+		}
 	}
 }

@@ -1,23 +1,19 @@
 package control
 
 import (
-	"cmp"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/progress"
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/present"
-	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/tui/theme"
 )
 
 // actionWords has the words for each action.
@@ -42,50 +38,36 @@ type printer struct {
 	selector appdir.Selector
 	plan     plan
 	// width is that of the terminal, or 0.
-	width int
-	// ascii is set if the terminal cannot show other characters.
-	ascii bool
+	width  int
+	layout progress.Layout
 }
-
-// asciiMarks replace the marks that are not ASCII.
-var asciiMarks = map[string]string{"✔": "+", "✘": "x"}
 
 func newPrinter(s cli.Streams, selector appdir.Selector, p plan) printer {
-	return printer{
-		streams:  s.Cleaned(),
-		selector: selector,
-		plan:     p,
-		width:    cli.TerminalWidth(s.Out),
-		ascii:    theme.Choose(os.Getenv, true).Glyphs().Started != theme.Unicode().Started,
+	layout := progress.NewLayout(s)
+	for _, t := range slices.Concat(p.tasks, p.dependents) {
+		layout.NameWidth = max(layout.NameWidth, cell.Width(t.label))
 	}
+	for _, e := range p.effects {
+		layout.NameWidth = max(layout.NameWidth, cell.Width(e.Service))
+	}
+
+	return printer{streams: s.Cleaned(), selector: selector, plan: p, width: cli.TerminalWidth(s.Out), layout: layout}
 }
 
-// row prints a mark, the name of a service and a text. The names are aligned.
-func (p printer) row(mark string, role theme.Role, name string, text i18n.Text) {
-	longest := 0
-	for _, t := range slices.Concat(p.plan.tasks, p.plan.dependents) {
-		longest = max(longest, cell.Width(t.label))
-	}
-	for _, e := range p.plan.effects {
-		longest = max(longest, cell.Width(e.Service))
-	}
-
-	if p.ascii {
-		mark = cmp.Or(asciiMarks[mark], mark)
-	}
-
-	padding := strings.Repeat(" ", longest-cell.Width(name))
-	mark = p.streams.Styles().Paint(role, mark)
-	fmt.Fprintf(p.streams.Out, "  %s %s%s  %s\n", mark, name, padding, p.streams.Text(text))
+// row prints a mark, the name of a service and a text.
+func (p printer) row(mark progress.Mark, name string, text i18n.Text) {
+	p.printRow(progress.Row{Mark: mark, Name: name, Text: text})
 }
+
+func (p printer) printRow(r progress.Row) { fmt.Fprintln(p.streams.Out, p.layout.Line(r, 0)) }
 
 // printPlan prints what the plan would do.
 func (p printer) printPlan() {
 	for _, t := range p.plan.tasks {
 		if len(t.steps) == 0 {
-			p.row("-", theme.Muted, t.label, unchangedWords(present.Service(t.service), t))
+			p.row(progress.Skipped, t.label, unchangedWords(present.Service(t.service), t))
 		} else {
-			p.row("~", theme.Warning, t.label, plannedWords(p.plan.action, t))
+			p.row(progress.Planned, t.label, plannedWords(p.plan.action, t))
 		}
 	}
 
@@ -93,7 +75,7 @@ func (p printer) printPlan() {
 
 	if p.plan.action == start {
 		for _, t := range p.plan.dependents {
-			p.row("~", theme.Warning, t.label, "starts as soon as its dependencies are ready")
+			p.row(progress.Planned, t.label, "starts as soon as its dependencies are ready")
 		}
 	}
 }
@@ -141,7 +123,7 @@ func (p printer) printEffects() {
 			text = i18n.Textf("stops too, until %s is started again", e.Dependency)
 		}
 
-		p.row("-", theme.Muted, e.Service, text)
+		p.row(progress.Skipped, e.Service, text)
 	}
 }
 
@@ -149,15 +131,16 @@ func (p printer) printEffects() {
 func (p printer) printResult(r result) {
 	switch r.Outcome {
 	case outcomeDone:
-		p.row("✔", theme.Good, r.task.label, i18n.Join("  ", doneWords(p.plan.action, r), tookWords(r.took)))
+		text := doneWords(p.plan.action, r)
+		p.printRow(progress.Row{Mark: progress.Done, Name: r.task.label, Text: text, Took: r.took})
 	case outcomeUnchanged:
-		p.row("-", theme.Muted, r.task.label, unchangedWords(r.ServiceSummary, r.task))
+		p.row(progress.Skipped, r.task.label, unchangedWords(r.ServiceSummary, r.task))
 	case outcomeSkipped:
-		p.row("-", theme.Muted, r.task.label, "not restarted")
+		p.row(progress.Skipped, r.task.label, "not restarted")
 	case outcomeTimedOut:
-		p.row("✘", theme.Severe, r.task.label, i18n.Textf("timed out: %s", r.State.Words()))
+		p.row(progress.Failed, r.task.label, i18n.Textf("timed out: %s", r.State.Words()))
 	default:
-		p.row("✘", theme.Severe, r.task.label, r.ServiceSummary.Outcome())
+		p.row(progress.Failed, r.task.label, r.ServiceSummary.Outcome())
 	}
 }
 
@@ -170,15 +153,6 @@ func doneWords(a action, r result) i18n.Text {
 	}
 
 	return actionWords[a].done
-}
-
-// tookWords returns a duration in whole seconds, or "" if it is shorter than that.
-func tookWords(took time.Duration) i18n.Text {
-	if took < time.Second {
-		return ""
-	}
-
-	return i18n.Raw(api.Elapsed(took))
 }
 
 // printFailures prints the last output and the cause of each failure, and what to do next.

@@ -160,7 +160,7 @@ func (r runner) restartReplica(ctx context.Context, s step) (outcome, error) {
 		return outcomeFailed, err
 	}
 
-	return r.await(ctx, func(app api.App) progress {
+	return r.await(ctx, func(app api.App) arrival {
 		now := progressOf(restart, app, s.instances)
 		if now == reached && !isImportedAgain(r.before, app, s.path) {
 			return underWay
@@ -174,7 +174,7 @@ func (r runner) awaitTask(ctx context.Context, a action, t task, began time.Time
 	res := result{task: t, Outcome: outcomeUnchanged}
 
 	for _, s := range t.steps {
-		got, err := r.await(ctx, func(app api.App) progress { return progressOf(a, app, s.instances) })
+		got, err := r.await(ctx, func(app api.App) arrival { return progressOf(a, app, s.instances) })
 		if err != nil {
 			return err
 		}
@@ -194,7 +194,7 @@ func (r runner) awaitTask(ctx context.Context, a action, t task, began time.Time
 // awaitDependents waits for the services that start by themselves once the plan has brought their dependencies back.
 func (r runner) awaitDependents(ctx context.Context, p plan) error {
 	for _, t := range p.dependents {
-		got, err := r.await(ctx, func(app api.App) progress { return progressOf(start, app, replicaPaths(t.service)) })
+		got, err := r.await(ctx, func(app api.App) arrival { return progressOf(start, app, replicaPaths(t.service)) })
 		if err != nil {
 			return err
 		}
@@ -239,11 +239,11 @@ func (r runner) send(ctx context.Context, s step) error {
 var errDecided = errors.New("the wait is over")
 
 // await watches the deployment until judge finds that the wanted state is reached or cannot be reached.
-func (r runner) await(ctx context.Context, judge func(api.App) progress) (outcome, error) {
+func (r runner) await(ctx context.Context, judge func(api.App) arrival) (outcome, error) {
 	limited, cancel := context.WithTimeout(ctx, r.timeout)
 	defer cancel()
 
-	var last progress
+	var last arrival
 	err := r.manager.Watch(limited, func(v api.View) error {
 		if last = judge(v.App); last == underWay {
 			return nil

@@ -142,8 +142,8 @@ func (sc scaler) refreshModel(ctx context.Context) error {
 		return err
 	}
 
-	if len(refreshed.Changed) > 0 {
-		sc.streams.Notify("The changes in %s are applied too.", api.Few(refreshed.Changed))
+	if len(refreshed.Changed) > 0 && sc.dryRun { // otherwise the plan says so
+		sc.streams.Notify("The changes in %s would be applied too.", api.Few(refreshed.Changed))
 	}
 
 	sc.warn(refreshed.Warnings)
@@ -182,19 +182,36 @@ func (sc scaler) checkDeployed(application string, st api.Status) error {
 		application, placeWords(sc.environment), appdir.SelectorOf(sc.dir, sc.environment).Apply())
 }
 
-// editCounts returns the change of the model for the counts. A count of 0 changes nothing.
+// editCounts returns the change of the model for the counts, and records in them the load balancers that it puts in
+// front of services. A count of 0 changes nothing.
 func editCounts(ctx context.Context, draft *edit.Draft, counts []count) (*edit.Change, error) {
-	for _, c := range counts {
+	for k, c := range counts {
 		if c.To == 0 || c.To == c.From {
 			continue
 		}
 
+		wasBalanced := len(draft.Services().BalancersOf(c.Service)) > 0
 		if err := draft.SetCount(ctx, c.Service, c.To); err != nil {
 			return nil, err
+		}
+
+		if balancers := draft.Services().BalancersOf(c.Service); len(balancers) > 0 && !wasBalanced {
+			counts[k].newBalancer = balancers[0]
 		}
 	}
 
 	return draft.Finish()
+}
+
+// isCausedBy reports whether the counts explain what a plan does to a service.
+func isCausedBy(counts []count, change api.ServiceChange) bool {
+	return slices.ContainsFunc(counts, func(c count) bool {
+		if c.Service != change.Name {
+			return c.newBalancer == change.Name
+		}
+
+		return change.Action != api.ServiceUpdate || c.newBalancer != "" // it then gives up its port
+	})
 }
 
 // scale reaches the counts. It only deploys if a number of replicas changes, and otherwise starts and stops services.
@@ -214,7 +231,7 @@ func (sc scaler) scale(ctx context.Context, counts []count, change *edit.Change,
 
 	var err error
 	if mustDeploy {
-		err = sc.deploy(ctx, counts, change, before, func() error { return sc.applyFiles(ctx) })
+		err = sc.deploy(ctx, counts, change, before, func() error { return sc.applyFiles(ctx, counts) })
 	} else {
 		err = sc.act(start, toStart)
 	}
@@ -241,9 +258,10 @@ func (sc scaler) act(a action, services []string) error {
 }
 
 // applyFiles applies the files as roboconf up -d or roboconf deploy does.
-func (sc scaler) applyFiles(ctx context.Context) error {
+func (sc scaler) applyFiles(ctx context.Context, counts []count) error {
 	request := up.Request{Dir: sc.dir, Environment: sc.environment, Yes: sc.yes, Format: sc.format}
 	request.Confirm = sc.cmd.Flag("confirm").Value.String()
+	request.Intended = func(change api.ServiceChange) bool { return isCausedBy(counts, change) }
 
 	return up.Apply(ctx, sc.streams, sc.host, request)
 }
@@ -300,10 +318,11 @@ func (sc scaler) announce(counts []count, change *edit.Change) {
 			s.Notify(i18n.Plural(c.To, "Scaling %[2]s from %[3]d to %[1]d replica.",
 				"Scaling %[2]s from %[3]d to %[1]d replicas.", c.Service, c.From))
 		}
-	}
 
-	for _, note := range change.Notes {
-		s.Notify("  %s", note)
+		if c.newBalancer != "" {
+			s.Notify("%s goes behind the load balancer %s, which takes over its published port.",
+				c.Service, c.newBalancer)
+		}
 	}
 
 	others := slices.DeleteFunc(environment.List(sc.dir), func(name string) bool { return name == sc.environment })

@@ -23,6 +23,7 @@ const (
 	Failed
 	Skipped   // the plan has ended before it reached the service
 	Attention // the service runs, but not as the files say
+	Planned   // a plan that has not been approved yet would change the service
 )
 
 // Row is the progress of one service, or of the images.

@@ -2,11 +2,14 @@ package progress
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -16,6 +19,15 @@ type Layout struct {
 	ASCII     bool // the terminal cannot show other characters
 	Translate func(i18n.Text) string
 	Paint     func(theme.Role, string) string
+}
+
+// NewLayout returns the layout for the output of a command, in the language and the colors of the user.
+func NewLayout(s cli.Streams) Layout {
+	return Layout{
+		ASCII:     theme.Choose(os.Getenv, true).Glyphs().Started != theme.Unicode().Started,
+		Translate: func(t i18n.Text) string { return sanitize.Plain(s.Text(t)) },
+		Paint:     s.Styles().Paint,
+	}
 }
 
 // textWidth is the width of the column with the result, which the time follows.
@@ -31,6 +43,7 @@ var marks = map[Mark]struct {
 	Failed:    {"✘", "x", theme.Severe},
 	Skipped:   {"-", "-", theme.Muted},
 	Attention: {"!", "!", theme.Warning},
+	Planned:   {"~", "~", theme.Warning},
 }
 
 // FrameInterval is how long the spinner of a row shows each of its signs.

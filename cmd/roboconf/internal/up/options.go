@@ -38,6 +38,9 @@ type options struct {
 	// hasUntilFlag is set for up --until, the older spelling of -d.
 	hasUntilFlag bool
 
+	// isIntended is nil unless the command is only meant to make some of the changes; see Request.Intended.
+	isIntended func(api.ServiceChange) bool
+
 	dryRun bool
 	diff   bool // with dryRun: print the differences, and fail if there are any
 	// flagsOfPlan are the flags that the user has set, and that --apply needs again.

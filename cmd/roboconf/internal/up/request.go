@@ -16,6 +16,8 @@ type Request struct {
 	Yes         bool   // do not ask, unless the plan can lose data
 	Confirm     string // the name of the environment, which approves any plan
 	Format      string // text or json; "" is text
+	// Intended reports whether the user has asked for a change. The plan points out all others. It may be nil.
+	Intended func(api.ServiceChange) bool
 }
 
 // Scaling is the request of roboconf up --scale.
@@ -37,8 +39,10 @@ func Apply(ctx context.Context, s cli.Streams, h *reach.Host, q Request) error {
 	o := newOptions(h)
 	o.environment = q.Environment
 	o.output.format = cmp.Or(q.Format, "text")
+	o.isIntended = q.Intended
 
 	if q.Environment == "" {
+		o.consent.askOnLoss = !q.Yes
 		return o.run(ctx, s, q.Dir)
 	}
 

@@ -51,6 +51,7 @@ func (v *serviceView) printPlan(p workflow.Proposal) {
 		v.printServiceChanges(p)
 	}
 
+	v.printUnintended(p.Services)
 	v.printRemarks(p, plan)
 
 	if forecast := present.Forecast(p.Plan, p.Rehearsal); forecast != "" && (isDecision || warnsOfDowntime(p)) {
@@ -148,6 +149,24 @@ func (v *serviceView) printServiceChanges(p workflow.Proposal) {
 
 	if len(p.Services) == 0 && len(p.Steps) > 0 {
 		v.printSigned("~", "update the model; no service restarts")
+	}
+}
+
+// printUnintended names the services that a plan changes although the command is about others.
+func (v *serviceView) printUnintended(changes []api.ServiceChange) {
+	if v.isIntended == nil {
+		return
+	}
+
+	var others []string
+	for _, c := range changes {
+		if !v.isIntended(c) {
+			others = append(others, c.Name)
+		}
+	}
+
+	if len(others) > 0 {
+		v.printSigned("!", i18n.Textf("this also applies the other pending changes to %s", strings.Join(others, ", ")))
 	}
 }
 

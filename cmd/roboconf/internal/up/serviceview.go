@@ -14,7 +14,6 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/progress"
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
@@ -70,12 +69,8 @@ const imageName = "image"
 func newServiceView(r *runner) *serviceView {
 	v := &serviceView{runner: r, background: context.Background(), down: map[string]bool{}, stopAnimation: func() {}}
 	v.image.building = map[string]bool{}
-	v.layout = progress.Layout{
-		NameWidth: len(imageName),
-		ASCII:     theme.Choose(os.Getenv, true).Glyphs().Started != theme.Unicode().Started,
-		Translate: func(t i18n.Text) string { return sanitize.Plain(r.streams.Text(t)) },
-		Paint:     r.streams.Styles().Paint,
-	}
+	v.layout = progress.NewLayout(r.streams)
+	v.layout.NameWidth = len(imageName)
 
 	r.logs.print = v.printLogLine
 	if r.out.terminal != nil {

@@ -12,17 +12,17 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// progress says how far instances have come on their way to the wanted state.
-type progress uint8
+// arrival says how far instances have come on their way to the wanted state.
+type arrival uint8
 
 const (
-	reached progress = iota
+	reached arrival = iota
 	underWay
 	blocked // they will not get there by themselves
 )
 
 // progressOf returns how far the instances at some paths have come after an action.
-func progressOf(a action, app api.App, paths []string) progress {
+func progressOf(a action, app api.App, paths []string) arrival {
 	result := reached
 	for _, path := range paths {
 		st, exists := app.Status(path)
@@ -44,7 +44,7 @@ func progressOf(a action, app api.App, paths []string) progress {
 	return result
 }
 
-func stopProgress(st status.Status) progress {
+func stopProgress(st status.Status) arrival {
 	switch {
 	case st.Requested != nil, st.State.Transitive(), len(st.Draining) > 0:
 		return underWay
@@ -55,7 +55,7 @@ func stopProgress(st status.Status) progress {
 	return blocked // someone else has started it again
 }
 
-func startProgress(app api.App, st status.Status) progress {
+func startProgress(app api.App, st status.Status) arrival {
 	hasFailed := st.Failure != nil && explain.IsFailing(st)
 
 	switch {
