@@ -65,7 +65,10 @@ func (p *project) shell() *manualtest.Shell {
 		if found := printedAddress.FindStringSubmatch(output); found != nil &&
 			strings.HasPrefix(command, "roboconf up") {
 			shell.Actual["localhost:8000"] = "localhost:" + found[1]
-			shell.Actual["http://127.0.0.1:8000"] = found[0]
+
+			// Elsewhere, as in a health check, this address means the port inside the container.
+			shell.Actual["at http://127.0.0.1:8000"] = "at " + found[0]
+			shell.Actual["\nhttp://127.0.0.1:8000"] = "\n" + found[0]
 		}
 	}
 
