@@ -38,6 +38,11 @@ func problemWithoutFix(err error) i18n.Text {
 	if a, ok := errors.AsType[adviceError](err); ok {
 		return a.problem
 	}
+
+	if closed, ok := errors.AsType[closedPortError](err); ok {
+		return i18n.Textf("nothing listens on port %s", closed.ports)
+	}
+
 	return i18n.FromError(err)
 }
 

@@ -173,7 +173,16 @@ func (r *readiness) portError(o observation) error {
 		return i18n.Errorf("nothing listens on port %s", list)
 	}
 
-	return i18n.Errorf("nothing listens on port %s; if that is right, write ready = none into its recipe", list)
+	return closedPortError{ports: list}
+}
+
+// closedPortError says that a program has never listened on its ports, which may be what its author intends.
+type closedPortError struct{ ports string }
+
+func (e closedPortError) Error() string { return e.Words().String() }
+
+func (e closedPortError) Words() i18n.Text {
+	return i18n.Textf("nothing listens on port %s; if that is right, write ready = none into its recipe", e.ports)
 }
 
 // monitorImage checks the program of an image and updates the state of the service, until the context ends or the
