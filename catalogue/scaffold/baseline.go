@@ -39,6 +39,8 @@ type baseline struct {
 	Keep       []string `json:"keep,omitempty"`
 	// Balancer is chosen only once, because changing it closes the port for a moment.
 	Balancer compose.Balancer `json:"balancer,omitempty"`
+	// Balanced is the service that is behind the balancer.
+	Balanced string `json:"balanced,omitempty"`
 	// PortRanges is set for new models. Older models keep their fixed ports.
 	PortRanges bool `json:"portRanges,omitempty"`
 	// LabDotenv is set for new models. The environments of older models continue to read .env.

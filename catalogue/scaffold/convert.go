@@ -47,6 +47,7 @@ func (b baseline) convert(ctx context.Context, root string, source compose.Sourc
 	source.Port = b.Port
 	source.Shared = len(b.Packages) > 0
 	source.Balancer = b.Balancer
+	source.Balanced = b.Balanced
 	source.Debian = b.debianRelease()
 	source.ProjectName = b.projectName()
 	source.FixedPorts = !b.PortRanges

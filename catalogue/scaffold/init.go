@@ -123,6 +123,7 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 	p.previous = old.encode()
 	p.baseline.Name = p.App.Name
 	p.baseline.Balancer = p.App.Balancer
+	p.baseline.Balanced = p.App.Balanced
 	p.baseline.setFiles(p.App)
 
 	if p.New {
@@ -146,7 +147,8 @@ func (o InitOptions) checkApplied(app *compose.Application) error {
 
 	switch {
 	case balancerIgnored && !isProgram:
-		return i18n.Errorf("--balancer does not apply to the services in %s", app.Sources[0])
+		return i18n.Errorf("--balancer needs exactly one web service in %s: it must publish one TCP port, "+
+			"and no other service may depend on it", app.Sources[0])
 	case balancerIgnored:
 		return i18n.Errorf("--balancer needs a program with one HTTP port, but %s has none", app.Sources[0])
 	case o.Port != 0 && !isProgram:

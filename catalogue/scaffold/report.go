@@ -126,11 +126,16 @@ func supportLines(app *compose.Application) (lines []i18n.Text) {
 		lines = append(lines, i18n.Textf("%s: %s", line, strings.Join(slices.Concat(b.Variables, b.Addresses), ", ")))
 	}
 
-	if lines == nil {
-		return nil
+	if lines != nil {
+		lines = slices.Insert(lines, 0, "Supporting services (change them with --needs or --balancer):")
 	}
 
-	return append([]i18n.Text{"Supporting services (change them with --needs or --balancer):"}, lines...)
+	if app.BalancerSuits != "" {
+		lines = append(lines, i18n.Textf(
+			"For updates of %s without downtime, add a load balancer: roboconf init --balancer haproxy", app.BalancerSuits))
+	}
+
+	return lines
 }
 
 // maxNamedServices is the maximum number of services that one finding names.

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/model/services"
 )
 
 // Balancer names the package that publishes the port of the web process, so that a new version of the process can start
@@ -25,7 +26,10 @@ const (
 	Nginx           Balancer = "nginx"
 )
 
-// balancerComponents maps each balancer package to its component. Both components listen on port 80.
+// balancerPort is the port on which both balancers listen.
+const balancerPort = 80
+
+// balancerComponents maps each balancer package to its component.
 var balancerComponents = map[Balancer]string{HAProxy: "HAProxy", Nginx: "Nginx"}
 
 // ParseBalancer returns the balancer with the given name.
@@ -38,32 +42,110 @@ func ParseBalancer(name string) (Balancer, error) {
 	return NoBalancer, nil
 }
 
-// chooseBalancer decides whether the program's web process gets a balancer. web is the name of that process.
-func (c *conversion) chooseBalancer(web string) {
-	s := c.project.Services[web]
-	b := c.source.Balancer
-	if b == ProposeBalancer {
-		if !c.program.isGenerated() || slices.ContainsFunc(s.Volumes, mayHoldDatabase) {
-			return
-		}
-		b = HAProxy
+// chooseBalancer decides whether a web service gets a balancer. Only a generated program is known to speak HTTP, so the
+// user has to agree to a balancer for any other.
+func (c *conversion) chooseBalancer(s types.ServiceConfig) {
+	if !c.hasOneHostPort(s) {
+		return
 	}
 
-	if b != NoBalancer && len(s.Ports) == 1 && s.Ports[0].Protocol == "" {
-		c.app.Balancer = b
-		c.program.balancedProcess = web
-		c.app.StopsFirst = slices.ContainsFunc(s.Volumes, mayHoldDatabase)
+	stopsFirst := slices.ContainsFunc(s.Volumes, mayHoldDatabase)
+	balancer := c.source.Balancer
+
+	if balancer == ProposeBalancer {
+		if stopsFirst {
+			return
+		}
+
+		if c.program == nil || !c.program.isGenerated() {
+			c.offerBalancer(s)
+			return
+		}
+
+		balancer = HAProxy
 	}
+
+	if balancer != NoBalancer {
+		c.app.Balancer = balancer
+		c.app.Balanced = s.Name
+		c.app.StopsFirst = stopsFirst
+	}
+}
+
+// offerBalancer records that a balancer would suit a service, if the project builds it and its port is usual for HTTP.
+func (c *conversion) offerBalancer(s types.ServiceConfig) {
+	port := s.Ports[0].Target
+	isUsual := slices.Contains([]uint32{80, 3000, 4000, 5000}, port) || (port >= 8000 && port < 8100)
+
+	if s.Build != nil && isUsual {
+		c.app.BalancerSuits = s.Name
+	}
+}
+
+// hasOneHostPort reports whether a service publishes exactly one TCP port, at a host port that it names.
+func (c *conversion) hasOneHostPort(s types.ServiceConfig) bool {
+	if len(s.Ports) != 1 {
+		return false
+	}
+
+	p := s.Ports[0]
+	if written, isShort := p.Extensions[shortSyntax].(string); isShort {
+		if all, err := types.ParsePortConfig(c.resolveVariables(written)); err != nil || len(all) > 1 {
+			return false // p is only the first port of a range
+		}
+	}
+
+	return p.Target != 0 && p.Published != "" && (p.Protocol == "" || p.Protocol == "tcp")
+}
+
+// findWebService returns the service of a Compose file that a balancer can stand in front of, or nil if there is none or
+// the choice is unclear. Other services would call it by name, and so bypass the balancer.
+func (c *conversion) findWebService() *service {
+	isCalled := func(s *service) bool {
+		return slices.ContainsFunc(c.services, func(other *service) bool {
+			return slices.ContainsFunc(other.imports, func(d dependency) bool { return d.service == s })
+		})
+	}
+
+	var suitable, built []*service
+	for _, s := range c.services {
+		isServer := services.KindOf(s.component, s.Image) != "" && s.Build == nil
+		isPlain := s.replicas > 0 && len(s.Profiles) == 0 && s.NetworkMode == ""
+		if !c.hasOneHostPort(s.ServiceConfig) || !isPlain || isServer || isCalled(s) {
+			continue
+		}
+
+		if s.Name == c.source.Balanced {
+			return s
+		}
+
+		suitable = append(suitable, s)
+		if s.Build != nil {
+			built = append(built, s)
+		}
+	}
+
+	switch {
+	case len(suitable) == 1:
+		return suitable[0]
+	case len(built) == 1:
+		return built[0]
+	}
+
+	return nil
 }
 
 // mayHoldDatabase reports whether a volume may contain a database rather than plain files.
 func mayHoldDatabase(v types.ServiceVolumeConfig) bool {
-	return !image.Volume{Source: v.Source, Target: v.Target}.NamedForPlainFiles()
+	targetAndOptions, _ := v.Extensions[shortSyntax].(string)
+	isReadOnly := v.ReadOnly || strings.HasSuffix(targetAndOptions, ":ro")
+
+	return !isReadOnly && !image.Volume{Source: v.Source, Target: v.Target}.NamedForPlainFiles()
 }
 
 // publishPorts sets the recipe key through which clients reach a service.
 func (c *conversion) publishPorts(s *service) {
-	s.isBackend = c.program != nil && c.program.balancedProcess == s.Name
+	s.isBackend = c.app.Balanced == s.Name
 	if s.isBackend {
 		s.setKey(image.KeyWeb, strconv.Itoa(s.port))
 	} else {
@@ -77,7 +159,7 @@ const balancerInstance = `
 # It keeps the port open while the web process is replaced.
 instance of %s {
 	name: %s;
-	data.machine.ports: %s:80;
+	data.machine.ports: %s;
 
 	instance of %s {
 		name: %s;
@@ -94,9 +176,12 @@ func (c *conversion) balancerDefinitions(web *service) (graph, instances string)
 		})
 	}
 
+	port := web.Ports[0]
+	port.Target = balancerPort
+
 	machine := model.FreeName("BalancerMachine", isTaken)
 	component := balancerComponents[c.app.Balancer]
 	return fmt.Sprintf(machineText, machine, machineComponent, component),
 		fmt.Sprintf(balancerInstance, machine, model.FreeName("balancer", isTaken),
-			web.Ports[0].Published, component, c.app.Balancer)
+			formatShortPort(port), component, c.app.Balancer)
 }

@@ -70,8 +70,10 @@ type Source struct {
 	Describe func(dockerfile string) (*Program, error)
 	// Shared generates ProgramComponent even if the program needs no service.
 	Shared bool
-	// Balancer is the balancer for the program's web process.
+	// Balancer is the balancer for the web service.
 	Balancer Balancer
+	// Balanced is the service that had the balancer before. It keeps it if other services could have it too.
+	Balanced string
 	// Debian is the release of the machines that run recipes.
 	Debian debian.Release
 }
@@ -118,8 +120,11 @@ type Application struct {
 	Data []string
 	// Bindings are the services of the project's own program.
 	Bindings []Binding
-	// Balancer is the package that must be added for the program's web process.
+	// Balancer is the package that must be added for the service Balanced.
 	Balancer Balancer
+	Balanced string
+	// BalancerSuits names a service that probably speaks HTTP, and that ProposeBalancer has left without a balancer.
+	BalancerSuits string
 	// Sources lists the files that were read, under the names that notes use.
 	Sources []string
 	// ProjectName is the name of the Compose project.
@@ -275,6 +280,8 @@ func (c *conversion) run() (*Application, error) {
 
 	if c.program != nil {
 		c.shareSecrets()
+	} else if web := c.findWebService(); web != nil {
+		c.chooseBalancer(web.ServiceConfig)
 	}
 
 	for _, s := range c.services {

@@ -40,7 +40,6 @@ type program struct {
 	// processes lists the names of the program's services, and web names the one that serves HTTP, if any.
 	processes       []string
 	web             string
-	balancedProcess string            // the process behind the balancer, if any
 	sqlFiles        map[string]string // the SQL file of each job; see Service.Loads
 	commands        map[string]string // the command of each process, if the Dockerfile is generated
 	// facets lists the facets that all processes import, and secrets the variables that the first process generates.
@@ -325,7 +324,7 @@ func (c *conversion) addProcesses(base types.ServiceConfig, d *dockerfile, proce
 		c.project.Services[s.Name] = s
 
 		if proc.name == detect.WebProcess {
-			c.chooseBalancer(s.Name)
+			c.chooseBalancer(s)
 		}
 	}
 }

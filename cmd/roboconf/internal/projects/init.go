@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/catalogue/scaffold"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/i18n"
@@ -27,6 +28,7 @@ import (
 type initOptions struct {
 	scaffold.InitOptions
 	dryRun bool
+	yes    bool // ask no questions
 }
 
 const initLong = "Prepares your project for Roboconf. It reads your Compose file or Dockerfile, and writes a " +
@@ -75,6 +77,7 @@ func InitCommand(s cli.Streams) *cobra.Command {
 	f.StringVar(&o.Balancer, "balancer", "", "load balancer for updates without downtime: haproxy, nginx, none")
 	f.BoolVar(&o.Reset, "reset", false, "clear the options saved by earlier runs")
 	f.Uint16Var(&o.Port, "port", 0, "port that the program listens on")
+	f.BoolVarP(&o.yes, "yes", "y", false, "ask no questions, as in a script")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be written, and change nothing")
 
 	cli.CompleteWords(cmd, "balancer", "haproxy", "nginx", "none")
@@ -154,7 +157,7 @@ func (o initOptions) planModel(ctx context.Context, s cli.Streams, root string) 
 		p, err = scaffold.PlanInit(ctx, root, o.InitOptions)
 		return err
 	})
-	if err != nil || !cli.CanAsk(s) {
+	if err != nil || o.yes || !cli.CanAsk(s) {
 		return p, errors.Join(err, failed)
 	}
 
@@ -172,11 +175,30 @@ func (o initOptions) planModel(ctx context.Context, s cli.Streams, root string) 
 		if err != nil {
 			return nil, err
 		}
+	case failed == nil && p.New && p.App.BalancerSuits != "" && !o.dryRun && cli.IsTerminal(s.Out):
+		o.Balancer, err = askBalancer(ctx, s, p.App.BalancerSuits)
+		if err != nil {
+			return nil, err
+		}
 	default:
 		return p, failed
 	}
 
 	return o.planModel(ctx, s, root)
+}
+
+// askBalancer asks whether a service should get a load balancer, and returns the answer as a value of --balancer. Only
+// the user knows whether the service speaks HTTP.
+func askBalancer(ctx context.Context, s cli.Streams, service string) (string, error) {
+	fmt.Fprint(s.Cleaned().Err, s.Text(
+		"If %s serves plain HTTP, a load balancer lets you update it without downtime. Add one? [Y/n] ", service))
+
+	answer, err := cli.ReadLine(ctx, s.In, nil)
+	if strings.TrimSpace(answer) == "" || cli.IsYes(answer) {
+		return string(compose.HAProxy), err
+	}
+
+	return "none", err
 }
 
 // askApp asks the user to choose one of several programs, by its number or its name.
