@@ -55,6 +55,13 @@ var flagsThatChoose = map[string][]string{
 // commandsForEnvironments never run locally, so "-e local" is the name of an environment for them.
 var commandsForEnvironments = []string{"deploy", "push", "destroy", "login", "logout"}
 
+// commandsWithEnvironmentArgument accept an environment of the project as their first argument. down is not among them,
+// because it is the command for this computer.
+var commandsWithEnvironmentArgument = []string{
+	"status", "logs", "why", "open", "releases", "rollback", "destroy", "restart", "stop", "start", "scale", "rules",
+	"drift", "doctor", "exec", "port",
+}
+
 func variableUseOf(cmd *cobra.Command) variableUse {
 	for use, names := range variableUses {
 		if slices.Contains(names, commandName(cmd)) {
@@ -77,6 +84,11 @@ func addEnvironmentDefault(cmd *cobra.Command, s cli.Streams, h *reach.Host) {
 	}
 
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		args, err := takeEnvironmentArgument(cmd, h, args)
+		if err != nil {
+			return err
+		}
+
 		quiet, err := applyEnvironmentVariable(cmd, s, args)
 		if err != nil {
 			return err
@@ -93,6 +105,22 @@ func addEnvironmentDefault(cmd *cobra.Command, s cli.Streams, h *reach.Host) {
 
 		return err
 	}
+}
+
+// takeEnvironmentArgument lets "status prod" mean "status -e prod", as "deploy prod" does. It returns the other
+// arguments. An application or a service with the same name takes precedence.
+func takeEnvironmentArgument(cmd *cobra.Command, h *reach.Host, args []string) ([]string, error) {
+	declared := environmentFlag(cmd)
+	if declared == nil || declared.Changed || len(args) == 0 || cmd.ArgsLenAtDash() >= 0 {
+		return args, nil
+	}
+
+	takesOne := slices.Contains(commandsWithEnvironmentArgument, commandName(cmd))
+	if !takesOne || !h.IsOnlyEnvironment(args[0]) || cmd.ValidateArgs(args[1:]) != nil {
+		return args, nil
+	}
+
+	return args[1:], cmd.Flags().Set(declared.Name, args[0])
 }
 
 // applyEnvironmentVariable sets the environment of a command from ROBOCONF_ENV, unless the command line chooses one.

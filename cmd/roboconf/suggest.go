@@ -163,6 +163,8 @@ func flagAdvice(cmd *cobra.Command, typed string) i18n.Text {
 	}
 
 	switch {
+	case cmd.HasParent() && cmd.HasSubCommands() && typed != "json":
+		return i18n.Textf("first choose a command: %s", strings.Join(subcommandLines(cmd), ", "))
 	case cmd.HasSubCommands():
 	case typed == "n" || typed == "dry-run":
 		return "this command has no dry run, so nothing was done"
@@ -171,6 +173,17 @@ func flagAdvice(cmd *cobra.Command, typed string) i18n.Text {
 	}
 
 	return ""
+}
+
+// subcommandLines returns the words that begin each visible subcommand, such as "backup now".
+func subcommandLines(cmd *cobra.Command) (lines []string) {
+	for _, sub := range cmd.Commands() {
+		if !sub.Hidden {
+			lines = append(lines, commandName(sub))
+		}
+	}
+
+	return lines
 }
 
 // similarFlag returns the flag of a command that the user may have meant by an unknown flag, or "" if there is none.

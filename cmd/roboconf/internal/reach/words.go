@@ -48,10 +48,11 @@ func (h *Host) classifyArgument(arg string) argumentKind {
 
 // isPartOf reports whether a word is an environment, an instance or a component of the application in a folder.
 func isPartOf(dir, word string) bool {
-	if slices.Contains(environment.List(dir), word) {
-		return true
-	}
+	return slices.Contains(environment.List(dir), word) || isInModel(dir, word)
+}
 
+// isInModel reports whether a word is an instance or a component of the application in a folder.
+func isInModel(dir, word string) bool {
 	app := load.Dir(os.DirFS(dir), load.Options{}, nil).App
 	for _, i := range model.Walk(app.Instances) {
 		if i.Name == word || strings.EqualFold(i.Component, word) {
@@ -69,4 +70,12 @@ func (h *Host) IsService(arg string) bool {
 
 	return appdir.IsApplication(dir) && h.classifyArgument(name) == argumentIsOther && isPartOf(dir, name) &&
 		!strings.EqualFold(name, deployment.DisplayName(dir))
+}
+
+// IsOnlyEnvironment reports whether a word names an environment of the current application, and neither one of its
+// services nor an application.
+func (h *Host) IsOnlyEnvironment(word string) bool {
+	dir := appdir.Current()
+	return slices.Contains(environment.List(dir), word) && h.classifyArgument(word) == argumentIsOther &&
+		!isInModel(dir, word)
 }
