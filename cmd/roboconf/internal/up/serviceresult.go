@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/workflow"
 )
@@ -296,6 +297,26 @@ func (v *serviceView) printStalled(st api.Status) {
 		v.out.notify("Fix the cause and run %s, or roll back with %s", v.retryCommand(),
 			v.out.selector.Command("rollback"))
 		v.suggestAutomaticRollback(st)
+	}
+
+	v.suggestRestart(st)
+}
+
+// suggestRestart names the command that restarts the programs that run without being ready. Applying the same files
+// again would leave them running.
+func (v *serviceView) suggestRestart(st api.Status) {
+	var unready []string
+	all := st.Services()
+	for _, s := range all {
+		isUnready := func(r api.Replica) bool { return r.Failure != nil && r.State == lifecycle.Starting }
+		if slices.ContainsFunc(s.Replicas, isUnready) {
+			unready = append(unready, s.Name)
+		}
+	}
+
+	if len(unready) > 0 && len(unready) < len(all) {
+		v.out.notify("If it started before a service that it needs, restart it: %s",
+			v.out.selector.CommandWith("restart", shellword.Join(unready...)))
 	}
 }
 
