@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/model/properties"
@@ -19,7 +20,7 @@ import (
 const (
 	// baselineFile stores what init generated last, so that the user's edits can be told from changes of the project.
 	// The path is relative to the model.
-	baselineFile = ".roboconf/init.json"
+	baselineFile = config.InitRecord
 	// Format 1 predates the detection of programs. Such a model keeps its meaning until the user makes further choices.
 	plainFormat, baselineFormat = 1, 2
 )

@@ -28,6 +28,9 @@ const (
 	Prices          = Folder + "/prices"
 	PreferencesFile = Folder + "/preferences" + Ext
 	Ext             = ".properties"
+
+	// InitRecord only exists in a model that roboconf init has generated.
+	InitRecord = Folder + "/init.json"
 )
 
 // IsEnvironmental reports whether a file matters only for a push to an environment.

@@ -3,8 +3,11 @@ package deployment
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
@@ -96,25 +99,30 @@ func closedPortNotes(c Plan) (notes []planline.Line) {
 		}
 
 		for _, port := range slices.Sorted(slices.Values(ports)) {
-			notes = append(notes, closedPortNote(c.deployedFiles, path, port))
+			notes = append(notes, c.closedPortNote(path, port))
 		}
 	}
 
 	return slices.Compact(notes)
 }
 
-// closedPortNote returns the warning about one port of the machine at a path. It advises a second replica for a service
-// that may be able to have one.
-func closedPortNote(t *template.Template, path string, port uint16) planline.Line {
-	s := serviceOn(t.App, path)
+// closedPortNote returns the warning about one port of the machine at a path. For a service that may be a web service,
+// it names the command that adds a load balancer.
+func (c Plan) closedPortNote(path string, port uint16) planline.Line {
+	s := serviceOn(c.deployedFiles.App, path)
 
-	spec := t.Images[s.Component]
-	if spec != nil && len(s.Copies) == 1 && services.KindOf(s.Component, spec.Values[image.KeyImage]) == "" {
-		return planline.Warningf("port %d does not answer while %s is replaced; "+
-			"a web service avoids that with: roboconf scale %[2]s=2", port, s.Name)
+	spec := c.deployedFiles.Images[s.Component]
+	if spec == nil || len(s.Copies) != 1 || services.KindOf(s.Component, spec.Values[image.KeyImage]) != "" {
+		return planline.Warningf("port %d does not answer while %s is replaced", port, s.Name)
 	}
 
-	return planline.Warningf("port %d does not answer while %s is replaced", port, s.Name)
+	command := "roboconf init --balancer haproxy"
+	if _, err := os.Stat(filepath.Join(c.release.Dir, config.InitRecord)); err != nil {
+		command = "roboconf scale " + s.Name + "=2"
+	}
+
+	return planline.Warningf("port %d does not answer while %s is replaced; a web service avoids that with: %s",
+		port, s.Name, command)
 }
 
 // ForgetPorts discards the ports that are remembered for an application that is not deployed, so that it starts with
