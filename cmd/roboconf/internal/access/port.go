@@ -12,6 +12,8 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/services"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -51,6 +53,16 @@ func PortCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			}
 
 			if len(ports) == 0 && len(args) > 0 {
+				view, err := d.View(cmd.Context())
+				if err != nil {
+					return err
+				}
+
+				app := &model.Application{Graph: view.App.Graph, Instances: view.App.Instances}
+				ports = balancedPorts(st, app, args)
+			}
+
+			if len(ports) == 0 && len(args) > 0 {
 				return notPublishedError(d.Selector(), st, args)
 			}
 
@@ -84,6 +96,45 @@ func publishedPorts(st api.Status, args []string) ([]publishedPort, error) {
 	}
 
 	return ports, nil
+}
+
+// balancedPorts returns the addresses at which load balancers publish the port that the arguments SERVICE [PORT] select.
+// Only the port that the service exports can be behind a balancer.
+func balancedPorts(st api.Status, app *model.Application, args []string) (ports []publishedPort) {
+	service, found := names.Service(st, args[0])
+	if !found {
+		return nil
+	}
+
+	port := exportedPort(app, service.Replicas[0].Path)
+	if len(args) == 2 && args[1] != port {
+		return nil
+	}
+
+	for _, balancer := range services.Of(app).BalancersOf(service.Name) {
+		published, _ := publishedPorts(st, []string{balancer}) // it has none until it is deployed
+		if len(published) > 0 {
+			ports = append(ports, publishedPort{service.Name, port, published[0].Address})
+		}
+	}
+
+	return ports
+}
+
+// exportedPort returns the value of the variable port of the instance at a path, or "".
+func exportedPort(app *model.Application, path string) string {
+	instance := model.Find(app.Instances, path)
+	if instance == nil {
+		return ""
+	}
+
+	for _, v := range model.EffectiveExports(app.Graph, path, instance, "") {
+		if v.Name == instance.Component+".port" {
+			return v.Value.Text
+		}
+	}
+
+	return ""
 }
 
 func notPublishedError(selector appdir.Selector, st api.Status, args []string) error {
