@@ -46,3 +46,16 @@ func TestServerErrorsAreNoSuccess(t *testing.T) {
 	p.expect(mustFail("deploy", "-y", staging), "it answers GET / with 500")
 	p.expect(p.get("/"), "^status 200$")
 }
+
+func TestComposeServiceBehindABalancer(t *testing.T) {
+	t.Parallel()
+	p := newShop(t)
+	p.write("compose.yaml", fmt.Sprintf(statusServer, 200, p.port))
+	p.run("roboconf", "init", "--balancer", "haproxy")
+	p.run("roboconf", "up", "-d")
+	p.expect(p.run("roboconf", "port", "web", "8000"), fmt.Sprintf(`^127\.0\.0\.1:%d\n$`, p.port))
+
+	p.replace("compose.yaml", "status 200", "updated")
+	p.run("roboconf", "up", "-d")
+	p.expect(p.get("/"), "^updated$")
+}
