@@ -333,6 +333,8 @@ func (sc scaler) announce(counts []count, change *edit.Change) {
 		s.Notify("All environments share this number. It reaches %s with the next deploy.", api.Few(others))
 	case sc.environment != "":
 		s.Notify("The number is in the model, so it also applies to roboconf up.")
+	case sc.isForUp: // with Docker Compose, the flag only applies once
+		s.Notify("The number is saved in the model, so it stays until you change it.")
 	}
 }
 
