@@ -38,10 +38,10 @@ type program struct {
 	Program
 	dockerfile string // the name that notes use
 	// processes lists the names of the program's services, and web names the one that serves HTTP, if any.
-	processes       []string
-	web             string
-	sqlFiles        map[string]string // the SQL file of each job; see Service.Loads
-	commands        map[string]string // the command of each process, if the Dockerfile is generated
+	processes []string
+	web       string
+	sqlFiles  map[string]string // the SQL file of each job; see Service.Loads
+	commands  map[string]string // the command of each process, if the Dockerfile is generated
 	// facets lists the facets that all processes import, and secrets the variables that the first process generates.
 	facets, secrets []string
 	// localhost holds the items of image.KeyLocalhost for all processes.

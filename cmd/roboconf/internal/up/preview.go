@@ -27,6 +27,11 @@ func (r *runner) showPlan(ctx context.Context) error {
 		return r.showDiff(ctx, p)
 	}
 
+	if !p.New && !r.output.isDetailed() {
+		st, _ := r.client.Status(ctx) // without it, the plan has paths instead of the names of services
+		r.view.begin(ctx, st)
+	}
+
 	r.view.show(workflow.Planned{Proposal: p})
 
 	if p.Blocked() != nil || len(p.Refused) > 0 {

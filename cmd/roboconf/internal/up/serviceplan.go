@@ -54,7 +54,8 @@ func (v *serviceView) printPlan(p workflow.Proposal) {
 	v.printUnintended(p.Services)
 	v.printRemarks(p, plan)
 
-	if forecast := present.Forecast(p.Plan, p.Rehearsal); forecast != "" && (isDecision || warnsOfDowntime(p)) {
+	forecast := present.Forecast(p.Plan, rehearsalWithServiceName(v.last, p.Rehearsal))
+	if forecast != "" && (isDecision || warnsOfDowntime(p)) {
 		v.out.printWrapped("", forecast)
 	}
 }
@@ -185,7 +186,7 @@ func (v *serviceView) printRemarks(p workflow.Proposal, shown api.Plan) {
 			api.Few(p.Unknown)))
 	}
 
-	for _, line := range planline.Format(lines, v.layout.Translate) {
+	for _, line := range planline.Format(linesWithServiceNames(v.last, lines), v.layout.Translate) {
 		if sign, rest, _ := strings.Cut(line, " "); signRoles[sign] != 0 {
 			v.printSigned(sign, i18n.Raw(rest))
 		} else {

@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
+	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/tui/theme"
 	"github.com/roboconf/workbench/workflow"
 )
@@ -292,7 +293,13 @@ func (v *serviceView) show(event workflow.Event) {
 		v.showRolloutProgress(e)
 
 	case workflow.HostsWaiting:
-		if lines := v.out.reportWaiting(e.Waiting, time.Now()); v.board != nil {
+		waiting := e.Waiting
+		machines := v.host.Platforms().Find(platform.Kind(v.last.Machines))
+		if machines.Containers { // hosts keep their paths, because users log in to them
+			waiting = waitingWithServiceNames(v.last, waiting)
+		}
+
+		if lines := v.out.reportWaiting(waiting, time.Now()); v.board != nil {
 			v.activity = lines
 		}
 
