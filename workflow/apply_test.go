@@ -315,3 +315,16 @@ func TestFailedBuildLeavesNothingBehind(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyAForcedRollbackHidesData(t *testing.T) {
+	for _, forced := range []bool{false, true} {
+		w := newWorld(t, update("a", func(p *api.Plan) { p.KeepsFailure = true }))
+		if _, err := w.change(workflow.Request{RollBack: true, ForceRollback: forced}); err != nil {
+			t.Fatal(err)
+		}
+
+		if got := w.applied[0].OrBack; got != forced {
+			t.Errorf("with ForceRollback = %t, the request has OrBack = %t", forced, got)
+		}
+	}
+}

@@ -55,6 +55,12 @@ func (p Proposal) NeedsName() bool {
 	return p.Confirm != "" && !isRoutine
 }
 
+// rollsBack reports whether the manager is asked to roll the release back if it fails.
+func (p Proposal) rollsBack() bool {
+	q := p.Request
+	return q.RollBack && !q.Back && (q.ForceRollback || !p.KeepsFailure)
+}
+
 // Removes reports whether the plan can lose data, or does more to a running service than to upgrade it in place.
 func (p Proposal) Removes() bool {
 	inPlace := []string{plan.Stop.String(), plan.Restart.String(), plan.Reload.String()}

@@ -52,7 +52,7 @@ func (w *Workflow) submit(
 	q := api.ApplyRequest{
 		PlanQuery: p.Request.PlanQuery,
 		Approval:  p.Request.approval(p.Plan),
-		OrBack:    p.Request.RollBack && !p.Request.Back,
+		OrBack:    p.rollsBack(),
 		Detach:    true,
 		Revision:  true,
 	}

@@ -116,8 +116,9 @@ type Request struct {
 	Digest string
 	// Upgrade confirms every plan that cannot lose data.
 	Upgrade bool
-	// RollBack makes the manager roll back a failed release, whatever the environment says.
-	RollBack bool
+	// RollBack makes the manager roll back a failed release, whatever the environment says. It does not apply to a plan
+	// with KeepsFailure, unless ForceRollback is set too.
+	RollBack, ForceRollback bool
 	// DryRun means that the plan is only shown, so nothing is sent to the destination for it.
 	DryRun bool
 	// Brief asks for a plan that is shown as a summary: it names the changed files, and in a lab no faults are simulated.

@@ -144,6 +144,7 @@ func TestDatabaseIsReplacedAndRenamed(t *testing.T) {
 		"  data:", "  other:", "until wget", "exit 1; until wget")
 	p.write("compose.yaml", moved.Replace(ledger))
 	p.run("roboconf", "init")
+	p.expect(p.run("roboconf", "plan", "--json"), `"keepsFailure":true`)
 	if out, code := p.try("roboconf", "up", "--until", "started"); code != 1 {
 		t.Errorf("with a broken client, up exits with %d:\n%s", code, out)
 	}

@@ -71,6 +71,8 @@ type Plan struct {
 	VolumeCopies []VolumeCopy `json:"volumeCopies,omitempty"`
 
 	LosesData bool `json:"losesData,omitempty"` // a step can lose data; its loss says why
+	// KeepsFailure is set if a rollback would hide data in new volumes, or if a recipe asks to pause after a failure.
+	KeepsFailure bool `json:"keepsFailure,omitempty"`
 
 	// Joins lists the manager's other applications, in the first plan of an additional application in an environment. A
 	// request with shown or upgrade then needs the digest or the name of the environment.

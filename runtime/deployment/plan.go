@@ -88,6 +88,7 @@ type Plan struct {
 	blockerTopics         map[int]planline.Topic // the topics of Blockers, by index
 	fillsVolumes          bool                   // see movesFilesIntoVolumes
 	rollsBack             bool                   // see planRollback
+	keepsFailure          bool                   // see api.Plan.KeepsFailure
 	rollbackWarnings      []i18n.Text            // what the plan cannot undo, if it is a rollback
 	setsSite              bool                   // see website.Review.NeedsApply
 	retargeted            bool                   // The plan has other targets than the deployment.

@@ -32,19 +32,26 @@ func (p *planner) planRollback(c *Plan, files release.Choice) {
 	}
 
 	// After a save, the developer wants to see the error.
-	if c.New || c.Doable() == 0 || files.Live || files.NoRollback || !p.wantsRollback(*c, files) {
+	if c.New || c.Doable() == 0 || files.Live || files.NoRollback {
+		return
+	}
+
+	movesData := p.movesData(*c)
+	c.keepsFailure = movesData || c.replacesImageWith(image.FailurePause)
+
+	if !p.wantsRollback(*c, files) {
 		return
 	}
 
 	if p.Environment == "" {
-		c.rollsBack = !p.movesData(*c)
+		c.rollsBack = !movesData
 		return
 	}
 
 	target, exists := files.RollbackTarget()
 	switch {
 	case !exists:
-	case p.movesData(*c):
+	case movesData:
 		c.Notes = append(slices.Clip(c.Notes), planline.Warningf(
 			"if this release fails, it is not rolled back, because that would hide the data in its new volumes"))
 	default:

@@ -46,6 +46,7 @@ func (c Plan) Summary() api.Plan {
 	}
 
 	p.MissingImages = c.missingImages
+	p.KeepsFailure = c.keepsFailure
 	p.Same = c.release.Same
 	p.Behind = c.Diff.Outdated
 	p.Omitted = c.selection.Omitted

@@ -95,6 +95,7 @@ func PushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			}
 
 			o.request.NoRollback = cmd.Flags().Changed("or-back") && !o.request.RollBack
+			o.request.ForceRollback = o.request.RollBack
 			o.consent.ask = !yes && !o.request.Upgrade && o.request.Digest == ""
 			o.flagsOfPlan = flagsOfPlan(cmd)
 			o.isOlderCommand = true
