@@ -57,6 +57,7 @@ func BenchmarkUpdate(b *testing.B) {
 
 	ours := newSource(b, "ours", manualtest.TutorialFiles(b))
 	ours.generate()
+	ours.environ = append(ours.environ, "ROBOCONF_EVENTS=") // the default output
 
 	peer := newSource(b, "peer", manualtest.TutorialFiles(b))
 	peer.write("Dockerfile", ours.read(generatedDockerfile))
