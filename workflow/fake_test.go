@@ -33,6 +33,8 @@ type world struct {
 	plans     []api.Plan
 	rehearsal api.Rehearsal
 	status    api.Status
+	// traffic grows by trafficStep each time that it is read.
+	traffic, trafficStep api.Traffic
 	// failures has the error of each route that fails. The parts of a response are sent before it.
 	failures map[string]error
 	// startErrors are the responses to the first requests for a manager.
@@ -217,6 +219,10 @@ func (w *world) respond(ctx context.Context, r client.Request) ([]any, error) {
 	switch r.Path {
 	case api.GetStatus.Path:
 		return []any{w.status}, nil
+	case api.GetUsage.Path:
+		w.traffic.Requests += w.trafficStep.Requests
+		w.traffic.Errors += w.trafficStep.Errors
+		return []any{api.Usage{"/web/web": {Traffic: &w.traffic}}}, nil
 	case api.GetStarted.Path:
 		return []any{!w.isStuck}, nil
 	}

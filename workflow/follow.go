@@ -32,7 +32,7 @@ const (
 	// RollbackFailed means that the release has failed, and that the previous one does not run either.
 	RollbackFailed
 	Replaced  // another release has taken its place before it was finished
-	PageFails // every service is running, but the home page has become a server error
+	PageFails // every service is running, but its pages have become server errors
 )
 
 // Outcome is the end of a release.

@@ -2,9 +2,11 @@ package workflow
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -15,8 +17,13 @@ import (
 // This file checks the home page after an update on this computer. A service without a health check counts as running
 // as soon as its program does, even if every page is an error.
 
-// PageRequester sends a GET request, and returns the status of the response. It does not follow redirects.
-type PageRequester func(ctx context.Context, url string) (status int, err error)
+// Pages gives access to the pages of an application on this computer.
+type Pages interface {
+	// Request sends a GET request, and returns the status of the response. It does not follow redirects.
+	Request(ctx context.Context, url string) (status int, err error)
+	// CheckAdvice says how to check another page than the home page. It returns "" if the application already does.
+	CheckAdvice() i18n.Text
+}
 
 const (
 	pageInterval = 100 * time.Millisecond
@@ -24,6 +31,10 @@ const (
 	errorGrace = 4 * time.Second
 	// silenceGrace is how long the check waits for any answer.
 	silenceGrace = 10 * time.Second
+
+	trafficWindow = 2 * time.Second
+	// minErrors is how many requests must fail within trafficWindow before that counts as more than chance.
+	minErrors = 3
 )
 
 // pageState is the state of the home page of an application.
@@ -32,9 +43,13 @@ type pageState int
 const (
 	pageUnchecked pageState = iota
 	pageWorks
-	pageFails  // it is a server error
-	pageSilent // there is no answer, or a proxy says that it gets none
+	pageMissing // the application has no home page
+	pageFails   // it is a server error
+	pageSilent  // there is no answer, or a proxy says that it gets none
 )
+
+// answers reports whether the application has answered without a server error.
+func (s pageState) answers() bool { return s == pageWorks || s == pageMissing }
 
 // pageCheck is the check that a submitted release still needs.
 type pageCheck struct {
@@ -60,7 +75,7 @@ func localPage(st api.Status) string {
 // pageBefore returns the state of the home page before a plan, or pageUnchecked if the plan needs no check. During live
 // reload, the user is looking at the page anyway.
 func (w *Workflow) pageBefore(ctx context.Context, q Request, p api.Plan) pageState {
-	if w.RequestPage == nil || p.New || p.Doable == 0 || q.Live || q.DryRun {
+	if w.Pages == nil || p.New || p.Doable == 0 || q.Live || q.DryRun {
 		return pageUnchecked
 	}
 
@@ -74,13 +89,15 @@ func (w *Workflow) pageBefore(ctx context.Context, q Request, p api.Plan) pageSt
 }
 
 func (w *Workflow) requestPage(ctx context.Context, page string) (state pageState, status int) {
-	status, err := w.RequestPage(ctx, page)
+	status, err := w.Pages.Request(ctx, page)
 
 	switch {
 	case err != nil, status >= http.StatusBadGateway && status <= http.StatusGatewayTimeout:
 		return pageSilent, status
 	case status >= http.StatusInternalServerError:
 		return pageFails, status
+	case status == http.StatusNotFound:
+		return pageMissing, status
 	}
 
 	return pageWorks, status
@@ -98,7 +115,7 @@ func (w *Workflow) awaitPage(ctx context.Context, page string) (state pageState,
 			return time.Since(began) >= silenceGrace
 		}
 
-		return state == pageWorks || time.Since(lastSilence) >= errorGrace
+		return state.answers() || time.Since(lastSilence) >= errorGrace
 	})
 
 	return state, status
@@ -115,7 +132,7 @@ func (w *Workflow) checkPage(ctx context.Context, o *Outcome) error {
 
 	var state pageState
 	var status int
-	if check.before == pageWorks {
+	if check.before.answers() {
 		state, status = w.awaitPage(ctx, page)
 	} else {
 		state, status = w.requestPage(ctx, page)
@@ -124,14 +141,61 @@ func (w *Workflow) checkPage(ctx context.Context, o *Outcome) error {
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case state == pageFails && check.before == pageWorks:
+	case state == pageFails && check.before.answers():
 		o.Result = PageFails
 		o.Reason = i18n.Textf("%s answers with status %d. It worked before the update.", page, status)
 	case state == pageFails:
 		o.Warning = i18n.Textf("%s answers with status %d.", page, status)
-	case state == pageSilent && check.before == pageWorks:
+	case state == pageSilent && check.before.answers():
 		o.Warning = i18n.Textf("%s does not answer yet. It did before the update.", page)
+	case state == pageMissing:
+		return w.checkTraffic(ctx, o)
 	}
 
 	return nil
+}
+
+// checkTraffic is the check of an application that has neither a home page nor a health check. It fails the update if
+// most of the requests that load balancers pass on are errors, and otherwise warns that little was checked.
+func (w *Workflow) checkTraffic(ctx context.Context, o *Outcome) error {
+	advice := w.Pages.CheckAdvice()
+	if advice == "" {
+		return nil
+	}
+
+	seen := w.observeTraffic(ctx)
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+
+	case seen.Errors >= minErrors && seen.Errors*2 > seen.Requests:
+		o.Result = PageFails
+		o.Reason = i18n.Textf("%d of the %d requests since the update got a server error.", seen.Errors, seen.Requests)
+
+	default:
+		o.Warning = i18n.Join(" ", "The check of / only got status 404, so it may miss a broken version.", advice)
+	}
+
+	return nil
+}
+
+// observeTraffic returns the requests that load balancers pass on during trafficWindow. It returns no requests if the
+// application has no balancer, or if the manager cannot count them.
+func (w *Workflow) observeTraffic(ctx context.Context) api.Traffic {
+	read := func() *api.Traffic {
+		usage, _ := w.Client.Usage(ctx) // it is empty after an error
+		return usage.Sum(slices.Collect(maps.Keys(usage))...).Traffic
+	}
+
+	first := read()
+	if first == nil || retry.Sleep(ctx, trafficWindow) != nil {
+		return api.Traffic{}
+	}
+
+	last := read()
+	if last == nil {
+		return api.Traffic{}
+	}
+
+	return api.Traffic{Requests: last.Requests - first.Requests, Errors: last.Errors - first.Errors}
 }

@@ -7,12 +7,28 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/workflow"
 )
 
 // noAnswer stands for a request that fails.
 const noAnswer = 0
+
+type fakePages struct {
+	respond  func() (status int, err error)
+	hasCheck bool
+}
+
+func (p *fakePages) Request(context.Context, string) (int, error) { return p.respond() }
+
+func (p *fakePages) CheckAdvice() i18n.Text {
+	if p.hasCheck {
+		return ""
+	}
+
+	return "Add a check."
+}
 
 func TestHomePageDecidesAboutAnUpdate(t *testing.T) {
 	const local = "http://127.0.0.1:8000/"
@@ -23,13 +39,18 @@ func TestHomePageDecidesAboutAnUpdate(t *testing.T) {
 		endpoint      string
 		edit          func(*api.Plan)
 		live          bool
+		hasCheck      bool
+		failing       int64 // how many of ten real requests fail
 
 		want      workflow.Result
 		warns     bool
 		unvisited bool
 	}{
 		"it still works":           {before: 200, after: 200, want: workflow.Running},
-		"there is no home page":    {before: 404, after: 404, want: workflow.Running},
+		"there is no home page":    {before: 404, after: 404, want: workflow.Running, warns: true},
+		"another page is checked":  {before: 404, after: 404, hasCheck: true, failing: 10, want: workflow.Running},
+		"real requests fail":       {before: 404, after: 404, failing: 10, want: workflow.PageFails},
+		"a few requests fail":      {before: 404, after: 404, failing: 4, want: workflow.Running, warns: true},
 		"it has become an error":   {before: 200, after: 500, want: workflow.PageFails},
 		"a missing page now fails": {before: 404, after: 500, want: workflow.PageFails},
 		"it was already an error":  {before: 500, after: 500, want: workflow.Running, warns: true},
@@ -60,7 +81,11 @@ func TestHomePageDecidesAboutAnUpdate(t *testing.T) {
 				status := test.before
 				requests := 0
 				began := time.Now()
-				w.workflow.RequestPage = func(context.Context, string) (int, error) {
+				pages := &fakePages{hasCheck: test.hasCheck}
+				w.workflow.Pages = pages
+				w.trafficStep = api.Traffic{Requests: 10, Errors: test.failing}
+
+				pages.respond = func() (int, error) {
 					requests++
 
 					switch {

@@ -28,8 +28,8 @@ type Workflow struct {
 	Client      *client.Client
 	Destination Destination
 	Project     Project
-	// RequestPage is set if the application runs on this computer, so that its home page can be checked after an update.
-	RequestPage PageRequester
+	// Pages is set if the application runs on this computer, so that its home page can be checked after an update.
+	Pages Pages
 
 	pendingCheck atomic.Pointer[pageCheck]
 }

@@ -48,7 +48,7 @@ func New(h *reach.Host, d reach.Deployed, o Options) *workflow.Workflow {
 	}
 
 	if d.Remote == nil && d.Manager == nil {
-		w.RequestPage = requestPage
+		w.Pages = pages{dir: d.Source, environment: d.Environment}
 	}
 
 	return w
