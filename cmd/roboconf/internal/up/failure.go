@@ -86,6 +86,14 @@ func (r *runner) hasNoGoodRelease(ctx context.Context) bool {
 	return err == nil && !slices.ContainsFunc(list, func(r api.Release) bool { return r.Result == api.ReleaseGood })
 }
 
+// hasEarlierGoodRelease reports whether a rollback from a release has a target. It also returns true if that is unknown.
+func (r *runner) hasEarlierGoodRelease(ctx context.Context, number int) bool {
+	list, err := client.Get(ctx, r.client, api.GetReleases, api.None{})
+	return err != nil || slices.ContainsFunc(list, func(r api.Release) bool {
+		return r.Result == api.ReleaseGood && r.Number < number
+	})
+}
+
 // suggestAutomaticRollback names the setting that rolls back failed releases, if the environment does not have it.
 func (r *runner) suggestAutomaticRollback(st api.Status) {
 	if r.environment == "" || r.request.Back || r.request.NoRollback || r.request.RollBack || !st.Rollout.Failed {

@@ -107,7 +107,7 @@ func (v *serviceView) printSuccess(o workflow.Outcome) {
 		v.out.print("Rolled back to %s.", present.RunningVersion(st))
 	case st.Environment != "" && isUnchanged:
 		v.out.print("%s is up to date.", i18n.Textf("%s %s", v.placeOf(st.Name), present.RunningVersion(st)))
-	case st.Environment != "" && p.New:
+	case st.Environment != "" && (p.New || !v.hasEarlierGoodRelease(v.background, st.Release.Number)):
 		v.out.print("Deployed %s.", present.RunningVersion(st))
 	case st.Environment != "":
 		v.out.print("Deployed %s. To undo: %s", present.RunningVersion(st), v.out.selector.Command("rollback"))
@@ -141,7 +141,7 @@ func (v *serviceView) printFailingPage(o workflow.Outcome) {
 	v.out.print("Update failed, and was not rolled back.")
 	v.out.notify("Logs: %s    To undo: %s", v.out.selector.CommandWith("logs", "--tail 20"),
 		v.out.selector.Command("rollback"))
-	v.out.notify("To roll such updates back automatically, add a health check for that page.")
+	v.out.notify("To roll such updates back automatically, add a health check for a page that users request.")
 }
 
 // printLabAddress prints that a lab is running, and on which ports.
@@ -260,7 +260,7 @@ func (v *serviceView) printRolledBack(st api.Status) {
 	case v.plan.Seamless():
 		v.out.print("Update failed; rolled back to v%d, which is still serving %s", st.RestoredRelease(), address)
 	default:
-		v.out.print("Update failed; rolled back to v%d, which is serving %s", st.RestoredRelease(), address)
+		v.out.print("Update failed; rolled back to v%d, which is serving %s again", st.RestoredRelease(), address)
 	}
 
 	for _, warning := range st.Rollback.Warnings {
@@ -300,6 +300,26 @@ func (v *serviceView) printStalled(st api.Status) {
 	}
 
 	v.suggestRestart(st)
+
+	if failed, late := exitedTooEarly(present.Services(st)); failed != "" {
+		v.out.printWrapped("", i18n.Textf("%s exited while %s was still starting. If that was the cause, just try again.",
+			failed, late))
+	}
+}
+
+// exitedTooEarly returns a service that has exited before another one became ready, as many do when their database is
+// new, and that other service. It returns "" if there is none.
+func exitedTooEarly(all []present.ServiceSummary) (failed, late string) {
+	for _, f := range all {
+		for _, s := range all {
+			if f.State == present.ServiceFailed && f.ExitCode != 0 && s.State == present.ServiceRunning &&
+				s.Since.After(f.Since) {
+				return f.Name, s.Name
+			}
+		}
+	}
+
+	return "", ""
 }
 
 // suggestRestart names the command that restarts the programs that run without being ready. Applying the same files

@@ -56,7 +56,12 @@ func listCommand(sc *scope) *cobra.Command {
 				return cmp.Or(cli.WriteJSON(sc.streams.Out, rows, "  "), mistakes)
 			}
 
-			return cmp.Or(sc.printRows(rows, onlySecrets), mistakes)
+			err := sc.printRows(rows, onlySecrets)
+			if !onlySecrets && cli.TerminalOf(sc.streams.Out) != nil { // docker compose config prints the services
+				sc.streams.Notify("These are the variables. For the services, see: %s", "roboconf inspect")
+			}
+
+			return cmp.Or(err, mistakes)
 		},
 	}
 
