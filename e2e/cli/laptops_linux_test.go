@@ -52,7 +52,10 @@ func typeTutorial(t *testing.T, blocks []string, shell func(line string) *exec.C
 	for _, block := range blocks {
 		for _, entry := range regexp.MustCompile(`(?m)^\$ `).Split(block, -1)[1:] {
 			lines := strings.Split(strings.TrimSpace(entry), "\n")
-			said += mustPrint(t, shell(lines[0]), lines[1:]...)
+
+			cmd := shell(lines[0])
+			cmd.Env = append(cmd.Environ(), "ROBOCONF_EVENTS=") // the page shows the default output
+			said += mustPrint(t, cmd, lines[1:]...)
 		}
 	}
 	return said
