@@ -179,7 +179,7 @@ func (b *Bench) Diff(_ context.Context, release int) (api.Diff, error) {
 // ProposeBack returns the plan to the last good version.
 func (b *Bench) ProposeBack(ctx context.Context, release int) (live.Plan, error) {
 	if b.Good == nil {
-		return live.Plan{}, i18n.Errorf("there are no other files with which everything was started")
+		return live.Plan{}, i18n.Errorf("there is no earlier successful release to roll back to")
 	}
 
 	p, err := b.Session.Propose(b.Good)(ctx)

@@ -194,7 +194,7 @@ func TestEnvironmentIsClosedNotDestroyed(t *testing.T) {
 func TestPromoteRollsBack(t *testing.T) {
 	p := push(t, 80, 24)
 	p.Keys("b")
-	p.See("no other files with which everything")
+	p.See("no earlier successful release")
 	p.Keys("esc")
 	p.lab.Good = p.ws.Snapshot().Result.App
 	p.countApps("2", "3")

@@ -40,7 +40,7 @@ var (
 	ErrNoInstance    = defineError("no_instance", http.StatusNotFound, "no such instance", "path")
 	ErrNoOperation   = defineError("no_operation", http.StatusNotFound, "the history has no such operation")
 	ErrNoVersion     = defineError("no_version", http.StatusNotFound,
-		"there are no other files with which everything was started")
+		"there is no earlier successful release to roll back to")
 	ErrNoRelease = defineError("no_release", http.StatusNotFound, "no such release is kept")
 	ErrNoFiles   = defineError("no_files", http.StatusNotFound,
 		"the host does not have these files; send them again", "digest")

@@ -84,7 +84,7 @@ func TestBackFromAVersionThatDoesNotStart(t *testing.T) {
 
 		s.Open()
 		first := s.succeed(forward, 2).plan.Diff.Digest()
-		wantError(t, s.update(back).err, "there are no other files with which everything was started")
+		wantError(t, s.update(back).err, "there is no earlier successful release to roll back to")
 
 		s.Write(fixture.Files{
 			startScript:       sh("echo the second"),

@@ -58,8 +58,10 @@ func qualifiedName(application, environment string) string {
 func (d Data) settings() (Settings, error) {
 	settings, err := Read(d.Target)
 	if err == nil && settings.Kind == Nowhere {
-		err = api.ErrRefused.Errorf("%s has no backups: they need an environment with one-server = true and a line "+
-			"such as backup = sftp://USER@HOST/FOLDER, and a push", qualifiedName(d.Application, d.Environment))
+		err = api.ErrRefused.Errorf("%s has no backups, because they need an environment on one server with a line "+
+			"such as backup = sftp://USER@HOST/FOLDER in its file. "+
+			"To save the data now, use roboconf volume export, or run a dump with roboconf exec",
+			qualifiedName(d.Application, d.Environment))
 	}
 	return settings, err
 }
