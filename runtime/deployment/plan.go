@@ -332,7 +332,7 @@ func (p *planner) makePlan(
 	p.addGeneralNotes(&c)
 	c.Notes = append(c.Notes, p.hostExposureNotes(ctx, &c)...)
 	c.Notes = slices.Concat(c.Notes, p.findLosses(ctx, &c, files, found), overlaps.notesFor(c),
-		closedPortNotes(c), settingNotes)
+		closedPortNotes(c, p.Source), settingNotes)
 	c.fillsVolumes = p.movesFilesIntoVolumes(c, found)
 
 	return c, err

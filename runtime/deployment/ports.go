@@ -87,8 +87,9 @@ func portsFile(t *template.Template, path string) string {
 	return template.InheritedTarget(t.App.Graph, t.Targets, machine.Component).File
 }
 
-// closedPortNotes warns about the published ports that do not answer while their machines are replaced.
-func closedPortNotes(c Plan) (notes []planline.Line) {
+// closedPortNotes warns about the published ports that do not answer while their machines are replaced. source is
+// the folder of the application.
+func closedPortNotes(c Plan, source string) (notes []planline.Line) {
 	claims := heldClaims(c.Before)
 	for _, path := range c.Diff.Machines {
 		ports, known := c.ports.Held[path]
@@ -99,7 +100,7 @@ func closedPortNotes(c Plan) (notes []planline.Line) {
 		}
 
 		for _, port := range slices.Sorted(slices.Values(ports)) {
-			notes = append(notes, c.closedPortNote(path, port))
+			notes = append(notes, c.closedPortNote(path, port, source))
 		}
 	}
 
@@ -108,7 +109,7 @@ func closedPortNotes(c Plan) (notes []planline.Line) {
 
 // closedPortNote returns the warning about one port of the machine at a path. For a service that may be a web service,
 // it names the command that adds a load balancer.
-func (c Plan) closedPortNote(path string, port uint16) planline.Line {
+func (c Plan) closedPortNote(path string, port uint16, source string) planline.Line {
 	s := serviceOn(c.deployedFiles.App, path)
 
 	spec := c.deployedFiles.Images[s.Component]
@@ -117,7 +118,7 @@ func (c Plan) closedPortNote(path string, port uint16) planline.Line {
 	}
 
 	command := "roboconf init --balancer haproxy"
-	if _, err := os.Stat(filepath.Join(c.release.Dir, config.InitRecord)); err != nil {
+	if _, err := os.Stat(filepath.Join(source, config.InitRecord)); err != nil {
 		command = "roboconf scale " + s.Name + "=2"
 	}
 
