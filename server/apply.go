@@ -197,6 +197,16 @@ func (d managedApp) handleRollout(ctx context.Context, q api.RolloutQuery, sendP
 	return d.reportRelease(ctx, cmp.Or(q.Release, d.Status().Release.Number), q.Started, send)
 }
 
+// handleFailure answers api.PostFailure.
+func (d managedApp) handleFailure(ctx context.Context, q api.FailureReport) (api.FailureResponse, error) {
+	if err := d.Releases().Fail(ctx, q); err != nil {
+		return api.FailureResponse{}, err
+	}
+
+	rollback, err := d.Releases().Rollback(ctx, q.Release, false)
+	return api.FailureResponse{RollsBack: rollback != nil && rollback.To != 0}, err
+}
+
 // reportRelease sends the progress of a release's rollout, and then the progress of the rollback if there is one. A
 // release number of 0 means that no rollout was started.
 func (d managedApp) reportRelease(ctx context.Context, release int, untilStarted bool, send func(api.ApplyPart)) error {

@@ -144,6 +144,7 @@ func (g *Gateway) newRouter() router {
 	addStream(r, api.PostApply, g.handleApply)
 	addForward(r, g, api.GetGate, nil)
 	addForward(r, g, api.GetRollout, nil)
+	addForward(r, g, api.PostFailure, nil)
 
 	addReply(r, api.PostLetters, withFound(g.findDeployment, askDeadLetters))
 	addAction(r, api.PostOperation, g.handleOperation)

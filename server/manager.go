@@ -126,6 +126,7 @@ func (d managedApp) addPlanRoutes(r router) {
 	addStream(r, api.PostApply, d.handleApply)
 	addReply(r, api.GetGate, func(ctx context.Context, _ api.None) (api.Gate, error) { return d.Gate(ctx), nil })
 	addStream(r, api.GetRollout, d.handleRollout)
+	addReply(r, api.PostFailure, d.handleFailure)
 	addReply(r, api.GetRequested, func(context.Context, api.None) (map[string]map[string]string, error) {
 		return d.Present().Requested, nil
 	})

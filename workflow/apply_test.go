@@ -318,7 +318,7 @@ func TestFailedBuildLeavesNothingBehind(t *testing.T) {
 
 func TestOnlyAForcedRollbackHidesData(t *testing.T) {
 	for _, forced := range []bool{false, true} {
-		w := newWorld(t, update("a", func(p *api.Plan) { p.KeepsFailure = true }))
+		w := newWorld(t, update("a", keepsFailure))
 		if _, err := w.change(workflow.Request{RollBack: true, ForceRollback: forced}); err != nil {
 			t.Fatal(err)
 		}

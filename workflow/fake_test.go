@@ -52,6 +52,7 @@ type world struct {
 	applied  []api.ApplyRequest
 	names    []string // the name of the environment that each of these requests has confirmed
 	managers []api.ManagerRequest
+	reports  []api.FailureReport
 	queries  []api.RehearsalQuery
 	releases int
 }
@@ -210,6 +211,13 @@ func (w *world) respond(ctx context.Context, r client.Request) ([]any, error) {
 
 	case *api.RolloutQuery:
 		return w.reportRollout(ctx, *q)
+
+	case *api.FailureReport:
+		w.reports = append(w.reports, *q)
+		if q.RollBack {
+			w.rollout = []api.ApplyPart{stuckPart, rollbackPart, returnedPart}
+		}
+		return []any{api.FailureResponse{RollsBack: q.RollBack}}, nil
 
 	case *api.RemovalRequest:
 		w.note("remove")

@@ -44,8 +44,10 @@ type Outcome struct {
 	Failed *api.Status
 	// Reason explains RollbackFailed, Replaced and PageFails. It may be empty.
 	Reason i18n.Text
-	// Warning says what is wrong with the home page after a release that has succeeded, or is empty.
+	// Warning says what is wrong with the home page or with its check, or is empty.
 	Warning i18n.Text
+	// BrokePages is set if the release was rolled back only after it had answered requests with server errors.
+	BrokePages bool
 }
 
 // Succeeded reports whether the release has reached its goal.
@@ -71,13 +73,35 @@ func (o Outcome) Err() error {
 // rollback. release may be 0 if the plan needed none. The last event is Finished. An error means that the outcome is
 // not known; Follow can then be called again, even with another manager.
 func (w *Workflow) Follow(ctx context.Context, release int, goal Goal, observe Observer) (Outcome, error) {
-	outcome, err := w.follow(ctx, release, goal, observe)
+	outcome, err := w.followAndCheck(ctx, release, goal, observe)
 	if err != nil {
 		outcome = Outcome{Release: release}
 	}
 
 	observe(Finished{outcome, err})
 	return outcome, err
+}
+
+// followAndCheck follows a release, checks its pages, and follows the rollback if they fail.
+func (w *Workflow) followAndCheck(ctx context.Context, release int, goal Goal, observe Observer) (Outcome, error) {
+	outcome, err := w.follow(ctx, release, goal, observe)
+	if err != nil {
+		return outcome, err
+	}
+
+	if err := w.checkPage(ctx, &outcome); err != nil || outcome.Result != PageFails {
+		return outcome, err
+	}
+
+	if rollsBack, err := w.reportFailure(ctx, outcome); err != nil || !rollsBack {
+		return outcome, err
+	}
+
+	undone, err := w.follow(ctx, release, goal, observe)
+	undone.Warning = outcome.Warning
+	undone.BrokePages = true
+
+	return undone, err
 }
 
 func (w *Workflow) follow(ctx context.Context, release int, goal Goal, observe Observer) (Outcome, error) {
@@ -100,11 +124,7 @@ func (w *Workflow) follow(ctx context.Context, release int, goal Goal, observe O
 	}
 
 	var err error
-	if outcome.Status, err = w.Client.Status(ctx); err != nil {
-		return outcome, err
-	}
-
-	err = w.checkPage(ctx, &outcome)
+	outcome.Status, err = w.Client.Status(ctx)
 	return outcome, err
 }
 

@@ -2,6 +2,7 @@ package workflow
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"net/http"
 	"net/netip"
@@ -12,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 )
 
 // This file checks the home page after an update on this computer. A service without a health check counts as running
@@ -55,6 +57,8 @@ func (s pageState) answers() bool { return s == pageWorks || s == pageMissing }
 type pageCheck struct {
 	release int
 	before  pageState
+	// rollsBack is set for a lab. The manager of an environment knows from the release whether to roll it back.
+	rollsBack bool
 }
 
 // localPage returns the address of the home page if it is on this computer, and otherwise "".
@@ -155,6 +159,19 @@ func (w *Workflow) checkPage(ctx context.Context, o *Outcome) error {
 	return nil
 }
 
+// reportFailure tells the manager that the pages of a release fail, so that it never counts as good. It reports whether
+// a rollback has begun.
+func (w *Workflow) reportFailure(ctx context.Context, o Outcome) (rollsBack bool, err error) {
+	report := api.FailureReport{Release: o.Release, Reason: o.Reason, RollBack: w.pendingCheck.Load().rollsBack}
+
+	response, err := client.Get(ctx, w.Client, api.PostFailure, report)
+	if errors.Is(err, api.ErrOldManager) || errors.Is(err, api.ErrReplaced) {
+		return false, nil
+	}
+
+	return response.RollsBack, err
+}
+
 // checkTraffic is the check of an application that has neither a home page nor a health check. It fails the update if
 // most of the requests that load balancers pass on are errors, and otherwise warns that little was checked.
 func (w *Workflow) checkTraffic(ctx context.Context, o *Outcome) error {
@@ -171,6 +188,7 @@ func (w *Workflow) checkTraffic(ctx context.Context, o *Outcome) error {
 	case seen.Errors >= minErrors && seen.Errors*2 > seen.Requests:
 		o.Result = PageFails
 		o.Reason = i18n.Textf("%d of the %d requests since the update got a server error.", seen.Errors, seen.Requests)
+		o.Warning = advice
 
 	default:
 		o.Warning = i18n.Join(" ", "The check of / only got status 404, so it may miss a broken version.", advice)

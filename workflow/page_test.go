@@ -30,6 +30,8 @@ func (p *fakePages) CheckAdvice() i18n.Text {
 	return "Add a check."
 }
 
+func keepsFailure(p *api.Plan) { p.KeepsFailure = true }
+
 func TestHomePageDecidesAboutAnUpdate(t *testing.T) {
 	const local = "http://127.0.0.1:8000/"
 
@@ -46,20 +48,21 @@ func TestHomePageDecidesAboutAnUpdate(t *testing.T) {
 		warns     bool
 		unvisited bool
 	}{
-		"it still works":           {before: 200, after: 200, want: workflow.Running},
-		"there is no home page":    {before: 404, after: 404, want: workflow.Running, warns: true},
-		"another page is checked":  {before: 404, after: 404, hasCheck: true, failing: 10, want: workflow.Running},
-		"real requests fail":       {before: 404, after: 404, failing: 10, want: workflow.PageFails},
-		"a few requests fail":      {before: 404, after: 404, failing: 4, want: workflow.Running, warns: true},
-		"it has become an error":   {before: 200, after: 500, want: workflow.PageFails},
-		"a missing page now fails": {before: 404, after: 500, want: workflow.PageFails},
-		"it was already an error":  {before: 500, after: 500, want: workflow.Running, warns: true},
-		"it is repaired":           {before: 500, after: 200, want: workflow.Running},
-		"errors during the start":  {before: 200, after: 500, recoversAfter: 3 * time.Second, want: workflow.Running},
-		"a slow start":             {before: 200, after: noAnswer, recoversAfter: 9 * time.Second, want: workflow.Running},
-		"it stays silent":          {before: 200, after: noAnswer, want: workflow.Running, warns: true},
-		"a proxy gets no answer":   {before: 200, after: 502, want: workflow.Running, warns: true},
-		"it never spoke HTTP":      {before: noAnswer, after: noAnswer, want: workflow.Running},
+		"it still works":             {before: 200, after: 200, want: workflow.Running},
+		"there is no home page":      {before: 404, after: 404, want: workflow.Running, warns: true},
+		"another page is checked":    {before: 404, after: 404, hasCheck: true, failing: 10, want: workflow.Running},
+		"real requests fail":         {before: 404, after: 404, failing: 10, want: workflow.RolledBack, warns: true},
+		"a few requests fail":        {before: 404, after: 404, failing: 4, want: workflow.Running, warns: true},
+		"it has become an error":     {before: 200, after: 500, want: workflow.RolledBack},
+		"a rollback would hide data": {before: 200, after: 500, edit: keepsFailure, want: workflow.PageFails},
+		"a missing page now fails":   {before: 404, after: 500, want: workflow.RolledBack},
+		"it was already an error":    {before: 500, after: 500, want: workflow.Running, warns: true},
+		"it is repaired":             {before: 500, after: 200, want: workflow.Running},
+		"errors during the start":    {before: 200, after: 500, recoversAfter: 3 * time.Second, want: workflow.Running},
+		"a slow start":               {before: 200, after: noAnswer, recoversAfter: 9 * time.Second, want: workflow.Running},
+		"it stays silent":            {before: 200, after: noAnswer, want: workflow.Running, warns: true},
+		"a proxy gets no answer":     {before: 200, after: 502, want: workflow.Running, warns: true},
+		"it never spoke HTTP":        {before: noAnswer, after: noAnswer, want: workflow.Running},
 
 		"another host": {endpoint: "http://192.0.2.1/", want: workflow.Running, unvisited: true},
 		"first start":  {edit: isNew, want: workflow.Running, unvisited: true},
@@ -109,8 +112,9 @@ func TestHomePageDecidesAboutAnUpdate(t *testing.T) {
 					t.Errorf("got the result %d with the warning %q and the error %v", got.Result, got.Warning, err)
 				}
 
-				if fails := got.Err() != nil; fails != (test.want == workflow.PageFails) {
-					t.Errorf("the error of the outcome is %v", got.Err())
+				fails := test.want != workflow.Running
+				if (got.Err() != nil) != fails || (len(w.reports) == 1) != fails {
+					t.Errorf("the error of the outcome is %v, and the manager got %v", got.Err(), w.reports)
 				}
 
 				if (requests == 0) != test.unvisited {

@@ -85,7 +85,9 @@ func (w *Workflow) submit(
 	}
 
 	receipt, err := w.post(approval.AddTo(ctx, p), q, observe)
-	w.pendingCheck.Store(&pageCheck{release: receipt.Release, before: p.page})
+
+	rollsBack := w.Destination.IsLab() && !q.Back && !q.NoRollback && !p.KeepsFailure
+	w.pendingCheck.Store(&pageCheck{release: receipt.Release, before: p.page, rollsBack: rollsBack})
 
 	return receipt, err
 }

@@ -35,7 +35,9 @@ func TestServerErrorsAreNoSuccess(t *testing.T) {
 	p.run("roboconf", "init")
 	p.run("roboconf", "up", "-d")
 	answerWith(500)
-	p.expect(mustFail("up", "-d"), "answers with status 500. It worked before the update")
+	p.expect(mustFail("up", "-d"), "roboconf init --balancer haproxy", "answers with status 500. It worked before")
+	p.expect(p.get("/"), "^status 200$")
+	p.expect(p.run("roboconf", "releases"), `(?m)^2 .* failed `)
 	p.run("roboconf", "down")
 
 	answerWith(200)

@@ -93,6 +93,19 @@ func (s Status) RestoredRelease() int {
 	return s.Restores
 }
 
+// FailureReport says that a release does not work, although all its services are running.
+type FailureReport struct {
+	Release int       `json:"release"` // it must be the current release
+	Reason  i18n.Text `json:"reason"`
+	// RollBack asks for a rollback even if the release was applied without one.
+	RollBack bool `json:"rollBack,omitempty"`
+}
+
+// FailureResponse says what the manager does about a FailureReport.
+type FailureResponse struct {
+	RollsBack bool `json:"rollsBack"` // a rollback has begun, which GET /v1/rollout follows
+}
+
 // RolloutQuery selects the release whose rollout a client follows.
 type RolloutQuery struct {
 	Release int  `json:"release,omitempty"` // the number of the release; 0 for the current release

@@ -125,6 +125,8 @@ var (
 		"Applies a plan; it continues when its client ends")
 	GetRollout = route[RolloutQuery, ApplyPart]("GET /v1/rollout", Reader, Stream,
 		"Follows the rollout of a release to its end, then the way back if there is one")
+	PostFailure = route[FailureReport, FailureResponse]("POST /v1/releases/failure", Author, 0,
+		"Records that the current release has failed a check of its client, and begins its automatic rollback")
 	GetGate = route[None, Gate]("GET /v1/gate", Reader, 0,
 		"Lets the agents measure, and compares the old and the new instances of a rollout at a gate")
 

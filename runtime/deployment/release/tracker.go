@@ -221,6 +221,35 @@ func (t *Tracker[P]) updateResult(stuck bool) (current Release, err error) {
 	return list.Current(), nil
 }
 
+// Fail records that the current release has failed, for a reason that only a client can see. Like a release that has
+// crashed, it stays failed until another rollout. It returns api.ErrReplaced for any other release.
+func (t *Tracker[P]) Fail(ctx context.Context, report api.FailureReport) error {
+	if err := t.Lock(ctx); err != nil {
+		return err
+	}
+	defer t.Unlock()
+
+	list, err := t.List(t.app.Present())
+	switch now := list.Current().Number; {
+	case err != nil:
+		return err
+	case report.Release < 1 || report.Release > now:
+		return list.noReleaseError(report.Release)
+	case report.Release < now:
+		return api.ErrReplaced.Errorf("release %d was replaced by release %d", report.Release, now)
+	}
+
+	list = list.withCurrent(func(r *Release) {
+		r.Result = api.ReleaseFailed
+		r.Reason = report.Reason
+		r.Relapsed = true
+		r.OrBack = r.OrBack || report.RollBack
+	})
+	t.hooks.Failed(list.Current())
+
+	return t.save(list)
+}
+
 // Review stores the result of the current release immediately, for a client that is about to ask for it.
 func (t *Tracker[P]) Review() {
 	ctx, cancel := t.hooks.UntilEnd(context.Background())
@@ -293,7 +322,7 @@ func (t *Tracker[P]) updateAndRollBack(ctx context.Context, stuck bool) error {
 
 	t.lastRollback.Store(&rollback)
 
-	if rollback.Err != nil {
+	if rollback.Err != nil && current.Number > 1 { // Nobody expects a rollback of the first release.
 		t.hooks.Announce(i18n.Textf("release %d stays, because the rollback cannot start: %v",
 			current.Number, rollback.Err))
 	}

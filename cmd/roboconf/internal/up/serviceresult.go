@@ -67,7 +67,7 @@ func (v *serviceView) printOutcome(o workflow.Outcome) {
 		v.out.printWrapped("", i18n.Textf("This release did not finish: %s", o.Reason))
 
 	case workflow.RolledBack:
-		v.printRolledBack(o.Status)
+		v.printRolledBack(o)
 
 	case workflow.RollbackFailed:
 		v.out.printWrapped("", i18n.Join(" ", "The update failed, and so did the rollback.", o.Reason))
@@ -76,6 +76,10 @@ func (v *serviceView) printOutcome(o workflow.Outcome) {
 
 	case workflow.Stalled:
 		v.printStalled(o.Status)
+	}
+
+	if o.Warning != "" {
+		v.out.printWrapped("", o.Warning)
 	}
 
 	if v.failedService != "" {
@@ -99,6 +103,9 @@ func (v *serviceView) printSuccess(o workflow.Outcome) {
 	}
 
 	switch {
+	case p.Request.Back && isUnchanged && p.Request.Release == 0 && st.Rollback != nil:
+		v.out.print("Nothing to do: the failed update was already rolled back to v%d.", st.RestoredRelease())
+		v.out.notify("To choose another one, see %s", v.out.selector.Command("releases"))
 	case p.Request.Back && isUnchanged:
 		v.out.print("Nothing to roll back: that release is already running.")
 		v.out.notify("To choose another one, see %s", v.out.selector.Command("releases"))
@@ -141,7 +148,6 @@ func (v *serviceView) printFailingPage(o workflow.Outcome) {
 	v.out.print("Update failed, and was not rolled back.")
 	v.out.notify("Logs: %s    To undo: %s", v.out.selector.CommandWith("logs", "--tail 20"),
 		v.out.selector.Command("rollback"))
-	v.out.notify("To roll such updates back automatically, add a health check for a page that users request.")
 }
 
 // printLabAddress prints that a lab is running, and on which ports.
@@ -248,7 +254,8 @@ func (v *serviceView) printObstacle(st api.Status) {
 }
 
 // printRolledBack prints that the previous release serves, and what the rollback could not undo.
-func (v *serviceView) printRolledBack(st api.Status) {
+func (v *serviceView) printRolledBack(o workflow.Outcome) {
+	st := o.Status
 	if st.Rollback == nil { // an older manager
 		v.out.print("Update failed; rolled back to the previous release.")
 		return
@@ -257,7 +264,7 @@ func (v *serviceView) printRolledBack(st api.Status) {
 	switch address := addressOf(st); {
 	case address == "":
 		v.out.print("Update failed; rolled back to v%d, which is running.", st.RestoredRelease())
-	case v.plan.Seamless():
+	case v.plan.Seamless() && !o.BrokePages:
 		v.out.print("Update failed; rolled back to v%d, which is still serving %s", st.RestoredRelease(), address)
 	default:
 		v.out.print("Update failed; rolled back to v%d, which is serving %s again", st.RestoredRelease(), address)
@@ -301,25 +308,10 @@ func (v *serviceView) printStalled(st api.Status) {
 
 	v.suggestRestart(st)
 
-	if failed, late := exitedTooEarly(present.Services(st)); failed != "" {
-		v.out.printWrapped("", i18n.Textf("%s exited while %s was still starting. If that was the cause, just try again.",
-			failed, late))
+	hasExited := func(s present.ServiceSummary) bool { return s.State == present.ServiceFailed && s.ExitCode != 0 }
+	if all := present.Services(st); v.plan.New && len(all) > 1 && slices.ContainsFunc(all, hasExited) {
+		v.out.notify("If it only started before its database was ready, just run that command again.")
 	}
-}
-
-// exitedTooEarly returns a service that has exited before another one became ready, as many do when their database is
-// new, and that other service. It returns "" if there is none.
-func exitedTooEarly(all []present.ServiceSummary) (failed, late string) {
-	for _, f := range all {
-		for _, s := range all {
-			if f.State == present.ServiceFailed && f.ExitCode != 0 && s.State == present.ServiceRunning &&
-				s.Since.After(f.Since) {
-				return f.Name, s.Name
-			}
-		}
-	}
-
-	return "", ""
 }
 
 // suggestRestart names the command that restarts the programs that run without being ready. Applying the same files
