@@ -99,7 +99,7 @@ func TestBackFromAVersionThatDoesNotStart(t *testing.T) {
 
 		wantedState(t, s.succeed(back, 2).lines, "remove instance /vm2")
 		wantNot(t, s.output("/vm/server"), "the second")
-		wantError(t, s.update(back).err, "there are no other files")
+		wantError(t, s.update(back).err, "there is no earlier successful release")
 		wantedState(t, s.planLines(), "vm2")
 		wantedState(t, s.log(api.LogQuery{Actions: true}),
 			`\A.* plan `+first+`$`, `\| return to the last good version: apply 4 steps, plan [0-9a-f]+$`)
