@@ -106,7 +106,7 @@ func TestVolumesOfTheModelInACloud(t *testing.T) {
 	}
 
 	said = a.roboconf(t, "The volume "+id+" of db is kept", "destroy", "--at", "cloud", a.dir)
-	contains(said, "costs until it is removed", "roboconf volume remove", " -e cloud "+id)
+	contains(said, "is billed until you remove it", "roboconf volume remove", " -e cloud "+id)
 	a.roboconf(t, id, "volume", "list", "--site", a.dir, "--at", "cloud")
 	a.roboconf(t, "data of /db: the one of 2", "plan", "--to", "cloud", a.dir)
 	environments := filepath.Join(a.dir, ".roboconf", "environments")

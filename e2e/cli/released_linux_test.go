@@ -220,7 +220,7 @@ func TestReleasedManagerOnAHost(t *testing.T) {
 	p.roboconf(t, "/db/lock", "plan", "--to", "staging", p.dir)
 	p.roboconf(t, "no orphans found", "orphans", "--at", "staging", p.dir)
 	if said, err := p.try(t, "back", "--yes", "--at", "staging",
-		p.dir); !strings.Contains(said, "there are no other files") {
+		p.dir); !strings.Contains(said, "there is no earlier successful release") {
 		t.Errorf("back without a version: %v\n%s", err, said)
 	}
 	if now := p.managerPid(t, at...); now != manager {
