@@ -27,7 +27,7 @@ func withoutDatabase(p *driver) {
 	p.Wait("the guest books wait", func(string) bool { return p.state("/back/mysql") == lifecycle.DeployedStopped })
 }
 
-// screenshots are the images in docs/pictures.md, in order, with their captions.
+// screenshots are the images in docs/screenshots.md, in order, with their captions.
 var screenshots = []struct {
 	name, title, below string
 	play               func(p *driver)
@@ -64,7 +64,7 @@ var screenshots = []struct {
 	},
 }
 
-// docs/pictures.md shows the current screens. "make screenshots" updates them.
+// docs/screenshots.md shows the current screens. "make screenshots" updates them.
 func TestFreshScreenshots(t *testing.T) {
 	if testing.Short() { // painting takes long
 		first := screenshots[0]
@@ -82,7 +82,7 @@ func TestFreshScreenshots(t *testing.T) {
 	}
 	usual := usualInRun(t, 106, 30)
 	show("services", "The services of a usual application",
-		"[The picture](guides/picture.md) has one box for each service, and one line for what it needs. "+
+		"[The picture](guides/diagram.md) has one box for each service, and one line for what it needs. "+
 			"Enter unfolds it.", usual)
 	for _, s := range screenshots {
 		p := sit(t, "lamp", 106, 35)
@@ -94,7 +94,7 @@ func TestFreshScreenshots(t *testing.T) {
 	p.Keys("ctrl+k", "3")
 	show("promote", "Where an application can go",
 		"^K 3 shows where an application can go, what lacks there, and the plan. Enter does it.", p.driver)
-	golden.Equal(t, "../../docs/pictures.md", []byte(page))
+	golden.Equal(t, "../../docs/screenshots.md", []byte(page))
 }
 
 // compare compares an image with the screen, pixel by pixel, because the bytes of the file depend on the encoder.
