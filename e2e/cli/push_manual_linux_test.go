@@ -22,7 +22,7 @@ func TestCommandsOfThePushManual(t *testing.T) {
 	parallel(t, busy)
 	e2e.Docker.Require(t)
 	var pages string
-	for _, name := range []string{"targets/ssh.md", "guides/environments.md"} {
+	for _, name := range []string{"targets/ssh.md", "guides/environments.md", "guides/remote-manager.md"} {
 		page, err := os.ReadFile("../../docs/" + name)
 		if err != nil {
 			t.Fatal(err)

@@ -43,7 +43,8 @@ func TestGuidesInAnEmptyFolder(t *testing.T) {
 	}
 }
 
-// https.md creates the environment, team.md opens its port for login.md, and backups.md moves it to another server.
+// https.md creates the environment, team.md opens its port for login.md and ci.md, and restore.md moves it to another
+// server.
 func TestGuidesOnAServer(t *testing.T) {
 	t.Parallel()
 
@@ -85,7 +86,7 @@ func TestGuidesOnAServer(t *testing.T) {
 		}
 	}
 
-	for i, page := range manualtest.Guides(t, manualtest.Server, "https", "team", "login") {
+	for i, page := range manualtest.Guides(t, manualtest.Server, "https", "team", "login", "ci") {
 		if !shell.Type(t, page) && i == 0 {
 			return
 		}
