@@ -66,6 +66,21 @@ func TestTyping(t *testing.T) {
 	}
 }
 
+func TestExactPagesShowTheWholeOutput(t *testing.T) {
+	for marker, fails := range map[string]bool{"files": false, "files, exact": true} {
+		page, err := parse("<!-- test: " + marker + " -->\n~~~console\n$ echo one two\none\n~~~")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		r := &recorder{TB: t}
+		(&Shell{Dir: t.TempDir(), Env: os.Environ()}).Type(r, page)
+		if (r.failures != "") != fails {
+			t.Errorf("%s: the failures are %q", marker, r.failures)
+		}
+	}
+}
+
 func FuzzParse(f *testing.F) {
 	f.Add("~a.txt~:\n~~~\nx\n~~~\n~~~console\n$ cat a.txt # exit code 0\nx\n~~~")
 	f.Fuzz(func(t *testing.T, text string) {

@@ -123,7 +123,7 @@ func (x *session) runToCompletion(step Step) error {
 	}
 
 	<-p.ended
-	x.t.Logf("%s: %s: %s", step.Place, step.Command, time.Since(begun).Round(time.Millisecond))
+	x.t.Logf("%s: %s: %s\n%s", step.Place, step.Command, time.Since(begun).Round(time.Millisecond), p)
 
 	if state := p.cmd.ProcessState; state.ExitCode() != step.expectedExitCode() {
 		return fmt.Errorf("%s, want exit code %d:\n%s", state, step.expectedExitCode(), p)
@@ -133,7 +133,7 @@ func (x *session) runToCompletion(step Step) error {
 		x.After(step.Command, p.String())
 	}
 
-	if err := checkOutput(p.String(), x.stepText(step)); err != nil {
+	if err := step.checkOutput(p.String(), x.stepText(step)); err != nil {
 		x.t.Errorf("%s: %s: %v", step.Place, step.Command, err)
 	}
 
@@ -197,8 +197,15 @@ func (x *session) awaitOutput(step Step) error {
 	if x.running == nil || len(step.Lines) == 0 {
 		return errors.New("a command that runs until Ctrl-C needs output, and output needs a command")
 	}
+
+	// The command may print more, and a block without a command continues its earlier output.
+	shown := x.stepText(step) + "\n" + cut
+	if step.Command == "" {
+		shown = cut + "\n" + shown
+	}
+
 	x.running.output.Until(x.t, 0, step.Place, func() error {
-		return checkOutput(x.running.String(), x.stepText(step))
+		return step.checkOutput(x.running.String(), shown)
 	})
 	return nil
 }
@@ -217,9 +224,18 @@ func (x *session) interruptRunning() {
 	x.running = nil
 }
 
-// checkOutput checks that each wanted line is part of a line of the output, in order. "…" stands for any text, and the
+// checkOutput compares the output of the step's command with what the page shows.
+func (s Step) checkOutput(output, shown string) error {
+	if s.Exact {
+		return CheckOutput(output, shown)
+	}
+
+	return checkFragments(output, shown)
+}
+
+// checkFragments checks that each wanted line is part of a line of the output, in order. "…" stands for any text. The
 // number of spaces does not matter.
-func checkOutput(output, want string) error {
+func checkFragments(output, want string) error {
 	squeeze := func(line string) string { return strings.Join(strings.Fields(line), " ") }
 	rest := strings.Split(output, "\n")
 	for line := range strings.Lines(want) {
