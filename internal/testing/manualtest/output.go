@@ -26,6 +26,9 @@ var (
 	resultRow    = regexp.MustCompile(`^[✔✘] `)
 	markedRow    = regexp.MustCompile(`^[✔✘!-] `)
 
+	// builtImageRow is missing from the output if the engine still has the image of an earlier run.
+	builtImageRow = regexp.MustCompile(`(?m)^ *✔ image +(built|construite) .*$`)
+
 	// buildProgress matches what a pipe gets of a build: its first line, the indented steps, and its last line.
 	buildProgress = regexp.MustCompile(`(?m)^(building|construction de) .*\n(  .*\n)*` +
 		`(built .* in|construction de .* terminée en) [\d.,]+.s\n`)
@@ -35,6 +38,9 @@ var (
 // the number of spaces do not count. Consecutive rows that begin with ✔ may come in any order, because services start
 // in parallel. The page may omit the progress that only a pipe keeps.
 func CheckOutput(output, shown string) error {
+	output = builtImageRow.ReplaceAllString(output, "")
+	shown = builtImageRow.ReplaceAllString(shown, "")
+
 	if compare(output, shown) == nil {
 		return nil
 	}

@@ -27,6 +27,7 @@ func TestCheckOutput(t *testing.T) {
 			"Updating\n✔ db up\n! full\n✔ web up", "Updating\n✔ db up\n✔ web up", "lacks",
 		},
 		"rows without their title": {"Updating\n✔ db up", "✔ db up", "lacks"},
+		"an image from the cache":  {"Updating\n✔ web up", "Updating\n  ✔ image  built  0.6s\n✔ web up", ""},
 		"no output":                {"", "", ""},
 		"nothing shown":            {update, "", `omits "Updating"`},
 		"the end is missing":       {update, "Updating", `omits "✔ db started 1.5s"`},
