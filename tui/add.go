@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"path"
 	"slices"
 
 	tea "charm.land/bubbletea/v2"
@@ -378,27 +377,6 @@ func (f *addForm) writeChange() {
 		if ap.runs.run == nil {
 			ap.message.Text = i18n.Textf("%s; F5 runs the application, ^K u undoes it", c.Title)
 		}
-	})
-}
-
-// undoWrittenChange restores the files as they were before c. It refuses if one of them was edited since. The step is
-// then dropped, so that it does not block earlier steps.
-func (ap *appController) undoWrittenChange(step *undoStep, c *edit.Change) {
-	base := ap.snap.Result.Base
-	for _, file := range c.Files {
-		if name := path.Join(base, file.Name); ap.snap.Dirty[name] {
-			ap.message = pane.ShowStatus{
-				Text:    i18n.Textf("not undone: %s has unsaved text", name),
-				Problem: true,
-			}
-			step.undone = false
-			return
-		}
-	}
-
-	ap.writeFiles("undoing the change", c.Reversed().Write, func() {
-		ap.message = pane.ShowStatus{Text: i18n.Textf("undone: %s", step.title)}
-		ap.applyWrittenFiles()
 	})
 }
 

@@ -46,6 +46,8 @@ func (ap *appController) handleIntent(intent pane.Intent) bool {
 		ap.editApplication(func(_ context.Context, d *edit.Draft) error { return d.Delete(i.Service) })
 	case topology.UpgradeService:
 		ap.editApplication(func(ctx context.Context, d *edit.Draft) error { return d.UpgradeService(ctx, i.Service) })
+	case topology.Redo:
+		ap.runs.edits.redoLast()
 	default:
 		return false
 	}

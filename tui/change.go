@@ -156,8 +156,12 @@ type undoStep struct {
 	// changesModel is true if the step changes the model, so that the run must be updated after it and after its undo.
 	changesModel bool
 	// undo reverts a step that does not change text. It is nil for other steps.
-	undo   func()
+	undo func()
+	// redo repeats a step that was written to disk. It is nil for other steps.
+	redo   func()
 	undone bool
+	// abandoned is true if the undone step cannot be redone, because it was followed by a new step or its undo failed.
+	abandoned bool
 	// writtenImmediately marks the rename of a file or folder. Both the rename and its undo are written without a save.
 	writtenImmediately bool
 }
@@ -176,9 +180,13 @@ type changedFile struct {
 	created, executable bool
 }
 
-// pushUndoStep adds a step that can be undone.
+// pushUndoStep adds a step that can be undone. The steps that are undone by then can no longer be redone.
 func (ed *editController) pushUndoStep(step *undoStep) {
 	const limit = 50 // older steps cannot be undone
+	for _, earlier := range ed.steps {
+		earlier.abandoned = earlier.undone
+	}
+
 	ed.steps = append(ed.steps, step)
 	ed.steps = ed.steps[max(0, len(ed.steps)-limit):]
 }
@@ -379,6 +387,12 @@ func (ed *editController) whyCannotUndo() i18n.Text {
 // undoLast undoes the last change in all of its files.
 func (ed *editController) undoLast() {
 	step := ed.lastUndoable()
+	step.abandoned = false
+	if step.redo != nil { // it waits for jobs like the edit itself
+		step.undo()
+		return
+	}
+
 	writesToDisk := step.undo != nil || step.writtenImmediately
 	if off := ed.jobs.whyBusy(); writesToDisk && off != "" {
 		ed.message = pane.ShowStatus{Text: off}
@@ -392,6 +406,23 @@ func (ed *editController) undoLast() {
 	}
 
 	ed.undoOrRedo(step, false)
+}
+
+// redoLast repeats the change that was undone last. Deleting or renaming a file is not repeated.
+func (ed *editController) redoLast() {
+	at := slices.IndexFunc(ed.steps, func(step *undoStep) bool {
+		isRepeatable := step.redo != nil || (step.undo == nil && !step.writtenImmediately)
+		return step.undone && !step.abandoned && isRepeatable
+	})
+
+	switch {
+	case at < 0:
+		ed.message = pane.ShowStatus{Text: "there is nothing to redo"}
+	case ed.steps[at].redo != nil:
+		ed.steps[at].redo()
+	default:
+		ed.undoOrRedo(ed.steps[at], true)
+	}
 }
 
 // propagateUndo applies an undo or redo in the editor to the other files of the step.

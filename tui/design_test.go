@@ -81,7 +81,7 @@ func TestEachEditOfAServiceIsOneStep(t *testing.T) {
 	p := designShop(t)
 	before := p.files()
 	p.Type(">")
-	p.See("worker has 2 copies")
+	p.See("worker has 2 replicas")
 	p.Type("mweb\n")
 	p.See("worker finds web in WEB_URL")
 	p.Keys("f2")
@@ -116,8 +116,8 @@ func TestDesignWithTheMouse(t *testing.T) {
 	p.See("release to connect worker to web")
 	p.Send(tea.MouseReleaseMsg(to))
 	p.Send(tea.MouseClickMsg(on("web", tea.MouseRight)))
-	p.ClickOn("One copy more")
-	p.See("web has 2 copies, behind haproxy")
+	p.ClickOn("Add a replica")
+	p.See("web has 2 replicas, behind haproxy")
 	p.ClickOn("[+ add]")
 	p.ClickOn("redis (cache)")
 	p.ClickOn("[ Add ]")
@@ -149,7 +149,7 @@ func TestDesignKeepsKeysThatAreTypedAhead(t *testing.T) {
 	p.TypeAhead(">\n\n") // they do not close the refusal
 	p.See("Nothing was changed")
 	p.Keys("esc")
-	p.See("a add", "m connect", "> copies", "W weak points")
+	p.See("a add", "m connect", "> replicas", "W weak points")
 	p.TypeAhead("aImage\na b\n\nc\n\n")
 	p.See("is no image")
 }
@@ -168,8 +168,54 @@ func TestDesignWithoutAScreen(t *testing.T) {
 		"topology.add", "1", "python3 worker.py", "7", "topology.remove wroker", "topology.more busybox",
 		"topology.rename worker mail")
 	recipe, _ := os.ReadFile(filepath.Join(dir, "graph", "Busybox", "recipe.properties"))
-	if strings.Contains(said, "Computing") || !strings.Contains(said, "busybox has 2 copies") ||
+	if strings.Contains(said, "Computing") || !strings.Contains(said, "busybox has 2 replicas") ||
 		!strings.Contains(said, "renamed worker to mail") || !strings.Contains(string(recipe), "env.A = x y\n") {
 		t.Errorf("%s\n%s", said, recipe)
+	}
+}
+
+func TestEditsAreUndoneAndRedoneOnDisk(t *testing.T) {
+	p := designShop(t)
+	states := []map[string]string{p.files()}
+	for _, keys := range []string{">", "aredis\n\n"} {
+		p.Type(keys)
+		states = append(states, p.files())
+	}
+
+	step := func(key, status string, state int) {
+		t.Helper()
+		p.Keys(key)
+		p.See(status)
+		if !maps.Equal(states[state], p.files()) {
+			t.Fatalf("after %q, the files are not in state %d", status, state)
+		}
+	}
+
+	step("ctrl+y", "there is nothing to redo", 2)
+	step("ctrl+z", "undone: added redis", 1)
+	step("ctrl+z", "undone: worker has 2 replicas", 0)
+	step("ctrl+y", "redone: worker has 2 replicas", 1)
+	step("ctrl+y", "redone: added redis", 2)
+	step("ctrl+z", "undone: added redis", 1)
+
+	p.Type("aImage\nbusybox\n\n")
+	step("ctrl+z", "undone: added busybox", 1)
+	p.Keys("ctrl+y", "ctrl+y")
+	p.See("there is nothing to redo")
+}
+
+func TestUndoAndRedoKeepFilesThatWereEditedSince(t *testing.T) {
+	const file = "instances/main.instances"
+	for want, keys := range map[string][]string{"not undone": {">", "ctrl+z"}, "not redone": {"ctrl+z", "ctrl+y"}} {
+		p := designShop(t)
+		p.Keys(keys[0])
+		p.write(file, p.read(file)+"# of another editor\n")
+
+		before := p.files()
+		p.Keys(keys[1])
+		p.See(want + ": " + file + " was edited since")
+		if !maps.Equal(before, p.files()) {
+			t.Errorf("%s, but files were written", want)
+		}
 	}
 }

@@ -87,17 +87,29 @@ func (m *Model) fileItems(query string) []overlay.Item {
 }
 
 // commandItems returns the actions of the focused pane, then the global actions, then the actions of the other panes.
+// Several panes offer the same actions, so each title is listed once: for the focused pane, or else for the first pane
+// in which it is enabled.
 func (m *Model) commandItems() []overlay.Item {
 	var items []overlay.Item
+	positions := map[i18n.Text]int{}
+	fixed := 0 // the number of leading items that no other pane replaces
 	add := func(where i18n.Text, actions []pane.Action) {
 		for _, a := range actions {
-			items = append(items, overlay.Item{Title: a.Title, Detail: where, Key: a.Key, Off: a.Off, Do: a.Do})
+			item := overlay.Item{Title: a.Title, Detail: where, Key: a.Key, Off: a.Off, Do: a.Do}
+			switch at, isListed := positions[a.Title]; {
+			case !isListed:
+				positions[a.Title] = len(items)
+				items = append(items, item)
+			case at >= fixed && items[at].Off != "" && a.Off == "":
+				items[at] = item
+			}
 		}
 	}
 
 	focused := m.panes[m.layout.focus]
 	add(focused.Title(), m.prefs.withKeys(focused.Actions()))
 	add("", m.globalActions())
+	fixed = len(items)
 
 	for _, id := range paneOrder {
 		if p := m.panes[id]; p != nil && p != focused {

@@ -177,7 +177,7 @@ func TestThePictureIsSaved(t *testing.T) {
 	p := sit(t, "lamp", 100, 30)
 	file := filepath.Join(t.TempDir(), "lamp.svg")
 	saves := func(name string) {
-		p.Keys("e", "ctrl+u")
+		p.Keys("X", "ctrl+u")
 		p.Type(name)
 		p.Keys("enter")
 	}

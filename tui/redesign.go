@@ -3,6 +3,8 @@ package tui
 import (
 	"cmp"
 	"context"
+	"errors"
+	"path"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -136,7 +138,8 @@ func (ap *appController) writeChange(c *edit.Change, then func()) {
 
 	ws := ap.ws
 	step := &undoStep{title: cmp.Or(c.Title, "changed the application").MapRaw(oneLine)}
-	step.undo = func() { ap.undoWrittenChange(step, c) }
+	step.undo = func() { ap.toggleWrittenChange(step, c.Reversed()) }
+	step.redo = func() { ap.toggleWrittenChange(step, c) }
 	ap.runEditStep(func() error {
 		err := c.Write(context.Background())
 		if err == nil {
@@ -146,6 +149,9 @@ func (ap *appController) writeChange(c *edit.Change, then func()) {
 	}, func() {
 		ap.files.handleRescan(ws, changed, nil)
 		ap.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", step.title)}
+		if ap.layout.focus == "topology" {
+			ap.message.Text = i18n.Textf("%s; ^Z undoes it", step.title)
+		}
 		if c.Code != "" {
 			ap.message.Text = i18n.Textf("%s; ^O opens it", step.title)
 		}
@@ -165,4 +171,77 @@ func (ap *appController) writeChange(c *edit.Change, then func()) {
 			ap.message = errorStatus(rescanErr)
 		}
 	})
+}
+
+// toggleWrittenChange undoes a step, or redoes an undone one, by writing c. It refuses if one of the files was edited
+// since. The step is then abandoned, so that it does not block other steps.
+func (ap *appController) toggleWrittenChange(step *undoStep, c *edit.Change) {
+	if off := ap.whyCannotToggle(step, c); off != "" {
+		ap.message = pane.ShowStatus{Text: off, Problem: true}
+		return
+	}
+
+	var changed []workspace.Change
+	var writeErr, rescanErr error
+
+	ws := ap.ws
+	ap.runEditStep(func() error {
+		writeErr = c.Write(context.Background())
+		if _, isEdited := errors.AsType[edit.ChangedError](writeErr); writeErr != nil && !isEdited {
+			return writeErr
+		}
+
+		_, changed, rescanErr = ws.Rescan()
+		return nil
+	}, func() {
+		ap.files.handleRescan(ws, changed, nil)
+
+		if edited, ok := errors.AsType[edit.ChangedError](writeErr); ok {
+			ap.abandonStep(step, edited.File)
+			return
+		}
+
+		step.undone = !step.undone
+		ap.message = pane.ShowStatus{Text: i18n.Textf("redone: %s", step.title)}
+		if step.undone {
+			ap.message.Text = i18n.Textf("undone: %s", step.title)
+		}
+
+		if c.Subject != "" {
+			ap.setSelection(pane.Selected{Instance: c.Subject})
+		}
+
+		ap.applyWrittenFiles()
+
+		if rescanErr != nil {
+			ap.message = errorStatus(rescanErr)
+		}
+	})
+}
+
+// whyCannotToggle returns the reason why c cannot be written now to undo or redo a step, or "".
+func (ap *appController) whyCannotToggle(step *undoStep, c *edit.Change) i18n.Text {
+	for _, file := range c.Files {
+		switch name := path.Join(ap.snap.Result.Base, file.Name); {
+		case !ap.snap.Dirty[name]:
+		case step.undone:
+			return i18n.Textf("not redone: %s has unsaved text", name)
+		default:
+			return i18n.Textf("not undone: %s has unsaved text", name)
+		}
+	}
+
+	return ap.whyCannotWrite()
+}
+
+// abandonStep gives up a step that can no longer be undone or redone, because a file was edited since.
+func (ap *appController) abandonStep(step *undoStep, file string) {
+	ap.message = pane.ShowStatus{Text: i18n.Textf("not undone: %s was edited since", file), Problem: true}
+	if step.undone {
+		ap.message.Text = i18n.Textf("not redone: %s was edited since", file)
+	}
+
+	step.undone = true
+	step.abandoned = true
+	ap.typedAhead = nil
 }

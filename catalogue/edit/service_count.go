@@ -52,7 +52,7 @@ func (d *Draft) SetCount(ctx context.Context, name string, count int) error {
 		ed.removeReplica(s, s.Copies[n-1])
 	}
 
-	copies := i18n.Plural(count, "%d copy", "%d copies")
+	copies := i18n.Plural(count, "%d replica", "%d replicas")
 	d.SetTitle(firstReplicaPath(s), "%s has %s", name, copies)
 
 	if balancer != "" {

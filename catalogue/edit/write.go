@@ -52,6 +52,16 @@ func readFileOrNil(fsys fs.FS, name string) ([]byte, error) {
 	return append([]byte{}, data...), err
 }
 
+// ChangedError means that a change was not written, because one of its files differs from what the change expects.
+type ChangedError struct{ File string }
+
+func (e ChangedError) Error() string { return e.Words().String() }
+
+// Words returns the text of the error.
+func (e ChangedError) Words() i18n.Text {
+	return i18n.Textf("%s was changed meanwhile; nothing was written, try again", e.File)
+}
+
 // transaction is the folder of an application, locked for one change.
 type transaction struct {
 	dir  string
@@ -212,7 +222,7 @@ func (t transaction) stage(i int, f File) error {
 		return err
 	}
 	if !sameContent(now, f.Old) {
-		return i18n.Errorf("%s was changed meanwhile; nothing was written, try again", f.Name)
+		return ChangedError{f.Name}
 	}
 
 	if f.Old == nil {

@@ -1,7 +1,6 @@
 package overlay
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -166,11 +165,22 @@ func (d *Dialog) Place(w, h int) cell.Rect {
 		widest = max(widest, cell.Width(l)+4)
 	}
 
+	keys := d.keyColumnWidth()
 	for _, o := range d.options {
-		widest = max(widest, cell.Width(strings.TrimSpace(d.translateText(o.Title)+" "+d.translateText(o.Off)))+9)
+		widest = max(widest, cell.Width(strings.TrimSpace(d.translateText(o.Title)+" "+d.translateText(o.Off)))+keys+6)
 	}
 
 	return centredRect(w, h, max(widest, 36), d.linesAboveOptions()+len(d.options)+2)
+}
+
+// keyColumnWidth returns the width of the column that shows the keys of the options.
+func (d *Dialog) keyColumnWidth() int {
+	width := 3
+	for _, o := range d.options {
+		width = max(width, cell.Width(d.translateText(KeyName(o.Key))))
+	}
+
+	return width
 }
 
 // wrapLines wraps the lines for the width of the screen.
@@ -199,11 +209,12 @@ func (d *Dialog) Draw(g *cell.Grid, f pane.Frame) {
 	above := d.drawLines(in, f.Theme)
 	rows := in.Sub(cell.Rect{Y: above, W: w, H: h - above})
 	_, rh := rows.Size()
+	titleX := d.keyColumnWidth() + 3
 	from, to := d.list.Fit(rh)
 	for i := from; i < to; i++ {
 		o := d.options[i]
-		x := rows.Put(2, i-from, fmt.Sprintf("%-3s", t.Translate(KeyName(d.shownKey(o.Key)))), t.Style(theme.Link))
-		x = rows.Put(x+1, i-from, cell.Cut(t.Translate(o.Title), w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Text))
+		rows.Put(2, i-from, t.Translate(KeyName(d.shownKey(o.Key))), t.Style(theme.Link))
+		x := rows.Put(titleX, i-from, cell.Cut(t.Translate(o.Title), w-titleX, t.Glyphs().Ellipsis), t.Style(theme.Text))
 		rows.Put(x+1, i-from, cell.Cut(t.Translate(o.Off), w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 		if i == d.list.At {
 			widget.Row(rows, i-from, t, true)

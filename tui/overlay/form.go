@@ -21,9 +21,10 @@ type Field struct {
 	Secret              bool // what is typed is not shown
 	Advised             bool // the field may stay empty, but the selection stops there on its way to the button
 	Closed              bool // only the choices are valid, so typing the start of a choice is enough
+	Single              bool // the value is exactly one of the choices, so Left and Right step through them
+	Link                bool // the row is not edited: Enter closes the form and calls FormActions.Follow
 	Choices             []Choice
-	// Complete returns the values that begin with the typed text when the user presses Tab. If Complete is nil, Tab
-	// accepts the text.
+	// Complete returns the paths that begin with the typed text when the user presses Tab. It may be nil.
 	Complete func(typed string) []string
 }
 
@@ -41,18 +42,26 @@ type FormContent struct {
 	Wrong  string      // the ID of the field to correct; "" if that is not known
 	Empty  bool        // the field to correct is only missing its value
 	Button i18n.Text   // replaces the title of the button unless it is ""
+	// Remedy is the title of the button if the values cannot be accepted, but FormActions.Fix can change that.
+	Remedy i18n.Text
 }
 
-// FormActions are the callbacks of a form. After calling Change or Retry, the form waits for the next Show.
+// FormActions are the callbacks of a form. After calling Change, Retry or Fix, the form waits for the next Show.
 type FormActions struct {
 	Change func(id, value string)
 	Retry  func()
+	Fix    func()
 	Accept func()
+	Follow func(id string)
 }
 
 // Form has fields whose values depend on each other, and a button below them. Its owner computes the content outside of
 // the event loop.
 type Form struct {
+	// Brief suits a form in which users change one or two values. Enter opens a value for correction instead of
+	// replacement, and selects the button afterwards.
+	Brief bool
+
 	translator
 	title, button, waitText i18n.Text
 	callbacks               FormActions
@@ -62,6 +71,7 @@ type Form struct {
 	list          widget.List // the fields, then the button
 	edit          *fieldEdit  // nil unless a value is being typed
 	visitedFields []string    // the IDs of the fields that the user has answered or skipped
+	keepSelection bool        // the user has chosen the selected row, so the next Show must not move away from it
 
 	shownRows int // how many rows the last frame had room for
 }
@@ -73,6 +83,9 @@ type fieldEdit struct {
 	choices []Choice    // the choices that match the input
 	list    widget.List // the selection among the choices
 	picked  bool        // the user has moved into the choices
+	// choosing is true if the user has opened the list of choices.
+	choosing  bool
+	completed string // the input after the last completion
 }
 
 // NewForm returns a form that waits for its content.
@@ -80,18 +93,32 @@ func NewForm(title, button, waitText i18n.Text, do FormActions) *Form {
 	return &Form{title: title, button: button, waitText: waitText, callbacks: do, waiting: true}
 }
 
+// StartAtTop makes the first Show select the first field instead of the button.
+func (f *Form) StartAtTop() { f.keepSelection = true }
+
 // Show replaces the content. If a field is invalid, Show selects it, and starts editing it if it is empty. Once all
-// fields have become valid, it selects the next advised field or the button.
+// fields have become valid, it selects the next advised field or the button. It does neither if the user has just
+// moved to another row.
 func (f *Form) Show(c FormContent) {
 	selected := f.selectedField().ID
-	ready := len(f.content.Fields) > 0 && !f.content.Failed
+	isFirst := len(f.content.Fields) == 0
+	ready := !isFirst && !f.content.Failed
 	f.content = c
 	f.waiting = false
 	f.list.Resize(len(c.Fields) + 1)
 
+	keep := f.keepSelection
+	f.keepSelection = false
+	if keep && isFirst {
+		return
+	}
+
 	switch {
 	case f.edit != nil:
 		selected = f.edit.ID
+	case keep:
+	case c.Remedy != "":
+		selected = ""
 	case c.Failed:
 		selected = c.Wrong
 	case !ready:
@@ -100,7 +127,7 @@ func (f *Form) Show(c FormContent) {
 
 	f.selectField(selected)
 
-	if c.Empty && f.edit == nil {
+	if c.Empty && f.edit == nil && !keep {
 		f.startEdit()
 	}
 }
@@ -138,16 +165,14 @@ func (f *Form) selectedField() Field {
 
 // Update handles keys, pasted text and clicks. Its second result is true if the form closes.
 func (f *Form) Update(msg tea.Msg) ([]pane.Intent, bool) {
-	if f.edit != nil {
+	if _, clicked := msg.(tea.MouseClickMsg); f.edit != nil && !clicked {
 		f.updateEdit(msg)
 		return nil, false
 	}
 
 	switch msg := msg.(type) {
 	case tea.MouseClickMsg:
-		if _, fields := f.list.Fit(f.shownRows); msg.Y-1 < fields-f.list.Top && f.list.Click(msg.Y-1) {
-			return nil, f.activateSelected()
-		}
+		return nil, f.handleClick(msg.Y - 1)
 	case tea.PasteMsg:
 		f.startEditWith(msg)
 	case tea.KeyPressMsg:
@@ -156,10 +181,12 @@ func (f *Form) Update(msg tea.Msg) ([]pane.Intent, bool) {
 			return nil, true
 		case key == "enter":
 			return nil, f.activateSelected()
-		case key == "tab", key == "down":
-			f.list.Select((f.list.At + 1) % max(f.list.Len, 1))
-		case key == "shift+tab", key == "up":
-			f.list.Select((f.list.At + f.list.Len - 1) % max(f.list.Len, 1))
+		case rowSteps[key] != 0:
+			f.moveTo(f.list.At + rowSteps[key])
+		case key == "left":
+			f.stepChoice(-1)
+		case key == "right":
+			f.stepChoice(1)
 		case msg.Text != "", key == "backspace", key == "delete":
 			f.startEditWith(msg)
 		default:
@@ -170,16 +197,64 @@ func (f *Form) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	return nil, false
 }
 
+// rowSteps has the keys that move to the next or the previous row.
+var rowSteps = map[string]int{"tab": 1, "down": 1, "shift+tab": -1, "up": -1}
+
+// moveTo accepts the value that is being typed, and selects a row. The selection stops at the first and the last row,
+// because wrapping around would let the next key replace a value.
+func (f *Form) moveTo(row int) {
+	if f.edit != nil {
+		f.commitEdit(f.edit.input.Text)
+	}
+
+	f.list.Select(max(0, min(row, len(f.content.Fields))))
+	f.keepSelection = f.waiting && len(f.content.Fields) > 0
+}
+
+// handleClick activates the row on a line of the form. It returns true if the form closes.
+func (f *Form) handleClick(line int) bool {
+	from, to := f.list.Fit(f.shownRows)
+	row := from + line
+	if line < 0 || row >= to || (f.edit != nil && row == f.list.At) {
+		return false
+	}
+
+	f.moveTo(row)
+	return f.activateSelected()
+}
+
+// stepChoice gives the selected field its next or previous choice, if it takes exactly one.
+func (f *Form) stepChoice(by int) {
+	field := f.selectedField()
+	if !field.Single {
+		return
+	}
+
+	at := slices.IndexFunc(field.Choices, func(c Choice) bool { return c.Value == field.Value })
+	f.startEdit()
+	f.edit.input.Set(field.Choices[(at+by+len(field.Choices))%len(field.Choices)].Value)
+	f.moveTo(f.list.At)
+}
+
 // activateSelected handles Enter on the selected row. It starts editing a field, or presses the button. It returns true
-// if it has accepted the form.
-func (f *Form) activateSelected() (accepted bool) {
-	switch {
-	case f.selectedField().ID != "":
+// if the form closes.
+func (f *Form) activateSelected() (closes bool) {
+	switch field := f.selectedField(); {
+	case field.Link:
+		f.callbacks.Follow(field.ID)
+		return true
+	case field.ID != "":
 		f.startEdit()
+		if f.Brief && len(field.Choices) == 0 {
+			f.edit.input.Set(f.edit.input.Text)
+		}
 	case f.waiting: // the user has not seen what would be accepted
 	case f.content.Empty:
 		f.selectField(f.content.Wrong)
 		f.startEdit()
+	case f.content.Remedy != "":
+		f.waiting = true
+		f.callbacks.Fix()
 	case f.content.Failed:
 		f.waiting = true
 		f.callbacks.Retry()
@@ -191,14 +266,14 @@ func (f *Form) activateSelected() (accepted bool) {
 	return false
 }
 
-// startEdit starts editing the selected field. It does nothing if the button is selected.
+// startEdit starts editing the selected field. It does nothing if the button or a link is selected.
 func (f *Form) startEdit() {
 	field := f.selectedField()
-	if field.ID == "" {
+	if field.ID == "" || field.Link {
 		return
 	}
 
-	f.edit = &fieldEdit{Field: field, choices: field.Choices}
+	f.edit = &fieldEdit{Field: field, choices: field.Choices, choosing: len(field.Choices) > 0}
 	if !field.Secret {
 		f.edit.input.Propose(field.Value)
 	}
@@ -215,13 +290,14 @@ func (f *Form) startEdit() {
 func (f *Form) startEditWith(msg tea.Msg) {
 	f.startEdit()
 	if f.edit != nil {
+		f.edit.choosing = false
 		f.updateEdit(msg)
 	}
 }
 
-// updateEdit applies a message to the field that is being edited. Esc cancels the edit, Enter commits it, Tab completes
-// or commits it, and the keys that move up and down pick a choice. Any other input changes the text and filters the
-// choices.
+// updateEdit applies a message to the field that is being edited. Esc cancels the edit, and Enter commits it. Tab and
+// the arrows commit it and move to another row, unless Tab can complete a path or the list of choices is open. Any
+// other input changes the text and filters the choices.
 func (f *Form) updateEdit(msg tea.Msg) {
 	e := f.edit
 	key := ""
@@ -229,28 +305,31 @@ func (f *Form) updateEdit(msg tea.Msg) {
 		key = press.String()
 	}
 
-	switch before := e.input.Text; key {
-	case "esc":
+	isListKey := slices.Contains([]string{"up", "down", "pgup", "pgdown"}, key)
+
+	switch before := e.input.Text; {
+	case key == "esc":
 		f.edit = nil
 
-	case "enter", "tab":
-		if key == "tab" && e.Complete != nil {
-			e.completeInput()
-			return
-		}
+	case key == "enter":
 		f.commitEdit(e.input.Text)
-
-	case "up", "down", "pgup", "pgdown":
-		if len(e.choices) == 0 {
-			return
+		if f.Brief {
+			f.selectField("")
 		}
 
+	case key == "tab" && e.completeInput():
+
+	case isListKey && e.isListOpen():
 		if e.picked {
 			e.list.Key(key)
 		}
 
 		e.picked = true
+		e.choosing = true
 		e.input.Propose(e.choices[e.list.At].Value)
+
+	case rowSteps[key] != 0:
+		f.moveTo(f.list.At + rowSteps[key])
 
 	default:
 		e.input.Update(msg)
@@ -258,6 +337,15 @@ func (f *Form) updateEdit(msg tea.Msg) {
 			e.filterChoices(f.theme)
 		}
 	}
+}
+
+// isListOpen reports whether Up and Down pick a choice. They do if the user has opened the list, or has typed a search
+// that would otherwise be taken for the value.
+func (e *fieldEdit) isListOpen() bool {
+	isChoice := slices.ContainsFunc(e.choices, func(c Choice) bool { return c.Value == e.input.Text })
+	isSearch := !e.Closed && !isChoice && e.input.Text != ""
+
+	return len(e.choices) > 0 && (e.choosing || isSearch)
 }
 
 // filterChoices keeps the choices whose value or detail contains the input, and resets the selection.
@@ -306,6 +394,8 @@ func (f *Form) buttonTitle() i18n.Text {
 	switch {
 	case f.waiting:
 		return f.waitText
+	case f.content.Remedy != "":
+		return f.content.Remedy
 	case f.content.Failed && !f.content.Empty:
 		return "Try again"
 	}
@@ -317,6 +407,8 @@ func (f *Form) Actions() []pane.Action {
 	title := f.buttonTitle()
 	if f.edit != nil {
 		title = "OK"
+	} else if f.selectedField().Link {
+		title = "Open"
 	} else if f.selectedField().ID != "" {
 		title = "Change the value"
 	}

@@ -31,11 +31,17 @@ func (e *fieldEdit) expandAbbreviations(typed string) string {
 
 var listItemPattern = regexp.MustCompile(`[^, ]+`)
 
-// completeInput extends the input to the common prefix of its completions, and offers the completions as choices.
-func (e *fieldEdit) completeInput() {
-	found := e.Complete(e.input.Text)
-	if len(found) == 0 {
-		return
+// completeInput extends the input to the common prefix of its completions, and offers them as choices if there are
+// several. It returns false if the input is complete, or has been completed already.
+func (e *fieldEdit) completeInput() bool {
+	typed := e.input.Text
+	if e.Complete == nil || typed == e.Value || typed == e.completed || strings.HasSuffix(typed, "/") {
+		return false
+	}
+
+	found := e.Complete(typed)
+	if len(found) == 0 || slices.Contains(found, typed+"/") {
+		return false
 	}
 
 	common := []rune(found[0])
@@ -50,6 +56,10 @@ func (e *fieldEdit) completeInput() {
 	e.input.Set(string(common))
 	e.list = widget.List{Len: len(e.choices)}
 	e.picked = false
+	e.choosing = len(found) > 1
+	e.completed = e.input.Text
+
+	return true
 }
 
 // Folders returns a Field.Complete function for the paths of folders. Relative paths start at base.

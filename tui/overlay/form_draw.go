@@ -46,22 +46,33 @@ func (f *Form) Draw(g *cell.Grid, frame pane.Frame) {
 	in.Fill(cell.Rect{Y: f.shownRows, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
 
 	below := in.Sub(cell.Rect{Y: f.shownRows + 1, W: w, H: max(h-f.shownRows-2, 0)})
-	var keys i18n.Text = "Up, Down: select  Enter: OK  Esc: cancel"
-	switch e := f.edit; {
-	case e != nil && len(e.Choices) > 0:
-		keys = "Type, or choose with Up and Down  Enter: OK  Esc: cancel"
+	if f.edit != nil {
 		f.drawEdit(below, t)
-	case e != nil:
-		keys = "Enter: OK, Esc: cancel"
-		f.drawEdit(below, t)
-	case f.selectedField().ID != "":
-		keys = "Up, Down: select  Enter: change  Esc: cancel"
-		fallthrough
-	default:
+	} else {
 		f.drawText(below, t)
 	}
 
-	in.Put(1, h-1, cell.Cut(t.Translate(keys), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+	in.Put(1, h-1, cell.Cut(t.Translate(f.keyHints()), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+}
+
+// keyHints returns the line that says what the keys do on the selected row.
+func (f *Form) keyHints() i18n.Text {
+	switch field := f.selectedField(); {
+	case f.edit != nil && f.edit.isListOpen():
+		return "Up, Down: choose  Enter: OK  Tab: next field  Esc: back"
+	case f.edit != nil:
+		return "Tab, Down: next field  Up: previous  Enter: OK  Esc: back"
+	case field.Link:
+		return "Tab, Down: next field  Up: previous  Enter: open  Esc: cancel"
+	case field.Single:
+		return "Tab, Down: next field  Left, Right: change  Enter: list  Esc: cancel"
+	case len(field.Choices) > 0:
+		return "Tab, Down: next field  Up: previous  Enter: list  Esc: cancel"
+	case field.ID != "":
+		return "Tab, Down: next field  Up: previous  Enter: change  Esc: cancel"
+	}
+
+	return "Enter: OK  Up, Shift+Tab: previous field  Esc: cancel"
 }
 
 // drawRows draws the visible fields and the button of the form, and scrolls the selected row into view. If a field is
@@ -113,10 +124,15 @@ func (f *Form) drawField(g *cell.Grid, t *theme.Theme, field Field, column int) 
 	}
 
 	detail := field.Detail
+	role := theme.Strong
+	if field.Link {
+		role = theme.Link
+	}
+
 	if field.Value == "" {
 		detail = field.Hint
 	} else {
-		x = g.Put(x, 0, cell.Cut(field.Value, w-x, t.Glyphs().Ellipsis), t.Style(theme.Strong)) + 2
+		x = g.Put(x, 0, cell.Cut(field.Value, w-x, t.Glyphs().Ellipsis), t.Style(role)) + 2
 	}
 
 	g.Put(x, 0, cell.Cut(t.Translate(detail), max(w-x, 0), t.Glyphs().Ellipsis), t.Style(theme.Muted))
@@ -171,7 +187,7 @@ func (f *Form) drawEdit(g *cell.Grid, t *theme.Theme) {
 		x := rows.Put(3, i-from, cell.Cut(e.choices[i].Value, w-5, t.Glyphs().Ellipsis), t.Style(theme.Text)) + 2
 		rows.Put(x, i-from, cell.Cut(t.Translate(e.choices[i].Detail), max(w-x-2, 0), t.Glyphs().Ellipsis),
 			t.Style(theme.Muted))
-		if e.picked && i == e.list.At {
+		if e.picked && e.choosing && i == e.list.At {
 			widget.Row(rows, i-from, t, true)
 		}
 	}

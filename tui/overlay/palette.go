@@ -1,6 +1,7 @@
 package overlay
 
 import (
+	"slices"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
@@ -20,6 +21,8 @@ type Item struct {
 	Key    string    // the key that has the same effect
 	Off    i18n.Text // why it is disabled; "" if it is enabled
 	Do     func() []pane.Intent
+	// Keywords are other words by which users look for the item. They are not shown.
+	Keywords i18n.Text
 }
 
 // Source provides the items of a palette for queries that start with Prefix. If Fixed is true, the palette does not
@@ -118,7 +121,7 @@ func (p *Palette) refreshMatches() {
 
 // matchItems adds the items that match the query to p.matches. It searches the translated titles, then the English
 // titles, because documentation may use them. Titles that contain the query come before titles that only contain its
-// letters.
+// letters, with the items whose keywords match in between.
 func (p *Palette) matchItems(query string, items []Item) {
 	shown := make([]string, len(items))
 	english := make([]string, len(items))
@@ -154,7 +157,25 @@ func (p *Palette) matchItems(query string, items []Item) {
 		}
 	}
 
+	for _, it := range items {
+		isListed := func(m paletteMatch) bool { return m.Title == it.Title }
+		if p.hasKeyword(it, bare) && !slices.ContainsFunc(whole, isListed) {
+			whole = append(whole, paletteMatch{Item: it, shownTitle: p.translateText(it.Title)})
+			scattered = slices.DeleteFunc(scattered, isListed)
+		}
+	}
+
 	p.matches = append(whole, scattered...)
+}
+
+// hasKeyword reports whether a normalized query is the beginning of a keyword of an item, in either language.
+func (p *Palette) hasKeyword(it Item, query string) bool {
+	if it.Keywords == "" {
+		return false
+	}
+
+	words := NormalizeForSearch(" " + p.translateText(it.Keywords) + " " + it.Keywords.String())
+	return strings.Contains(words, " "+query)
 }
 
 // Update handles keys, pasted text and clicks. It returns the intents of a chosen item, and whether the palette closes.

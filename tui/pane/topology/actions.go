@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// Actions returns the actions of the picture.
+// Actions returns the actions of the diagram.
 func (p *Pane) Actions() []pane.Action {
 	all := slices.Concat(p.objectActions(), p.editActions(), p.viewActions(), p.weakActions(), p.moveActions())
 	if p.subject == subjectServices {
@@ -92,12 +92,12 @@ func (p *Pane) viewActions() []pane.Action {
 		{
 			ID:    "topology.focus",
 			Key:   "f",
-			Title: "Only neighbours of the box, or everything",
+			Title: "Show only its neighbours, or everything",
 			Off:   around,
 			Do:    withoutIntents(p.toggleFocus),
 		},
 		p.dependencyAction(),
-		{ID: "topology.save", Key: "e", Title: "Save the picture as a file", Off: empty, Do: p.exportPicture},
+		{ID: "topology.save", Key: "X", Title: "Export the diagram", Off: empty, Do: p.exportPicture},
 		{
 			ID:    "topology.filter",
 			Key:   "/",
@@ -118,7 +118,7 @@ func (p *Pane) moveActions() []pane.Action {
 
 	whole := empty
 	if p.pic != nil && p.pic.W <= p.w && p.pic.H <= p.h {
-		whole = pane.FirstReason(empty, "the whole picture is visible")
+		whole = pane.FirstReason(empty, "the whole diagram is visible")
 	}
 
 	var out []pane.Action

@@ -32,6 +32,8 @@ type (
 	DeleteService struct{ Service string }
 	// UpgradeService upgrades the package of a service.
 	UpgradeService struct{ Service string }
+	// Redo repeats the change that was undone last.
+	Redo struct{}
 )
 
 // Ask returns the prompt for the new name, with To as the suggestion.
@@ -45,11 +47,11 @@ func (r RenameService) Ask() pane.Ask {
 }
 
 var designBriefs = map[string]i18n.Text{
-	"topology.add": "[[key]]add", "topology.import": "[[key]]connect", "topology.more": "[[key]]copies",
+	"topology.add": "[[key]]add", "topology.import": "[[key]]connect", "topology.more": "[[key]]replicas",
 	"topology.weak-points": "[[key]]weak points",
 }
 
-// dragState is the state of the mouse in the picture of services.
+// dragState is the state of the mouse in the diagram of services.
 type dragState struct {
 	source    string    // the service on which the button was pressed; "" for none
 	target    string    // the other service that the pointer has reached since
@@ -67,7 +69,7 @@ func (p *Pane) serviceAction(id, key string, title i18n.Text, do func(name strin
 	return a
 }
 
-// designActions returns the editing actions of the picture of services. They have the same IDs and keys as the actions
+// designActions returns the editing actions of the diagram of services. They have the same IDs and keys as the actions
 // for instances.
 func (p *Pane) designActions() []pane.Action {
 	connect := p.serviceAction("import", "m", "Connect or disconnect", p.chooseConnection)
@@ -81,7 +83,7 @@ func (p *Pane) designActions() []pane.Action {
 		p.serviceAction("rename", "f2", "Rename", func(name string) pane.Intent {
 			return RenameService{name, name}.Ask()
 		}),
-		p.serviceAction("remove", "delete", "Remove", func(name string) pane.Intent { return DeleteService{name} }),
+		p.serviceAction("remove", "delete", "Delete the service", func(name string) pane.Intent { return DeleteService{name} }),
 	}
 }
 
@@ -93,13 +95,16 @@ func (p *Pane) editActions() []pane.Action {
 	}
 
 	return append(own(),
-		p.serviceAction("more", ">", "One copy more", func(name string) pane.Intent { return Recount{name, 1} }),
-		p.serviceAction("fewer", "<", "One copy less", func(name string) pane.Intent { return Recount{name, -1} }),
+		p.serviceAction("more", ">", "Add a replica", func(name string) pane.Intent { return Recount{name, 1} }),
+		p.serviceAction("fewer", "<", "Remove a replica", func(name string) pane.Intent { return Recount{name, -1} }),
 		p.serviceAction("upgrade", "U", "Upgrade the service", func(name string) pane.Intent {
 			return UpgradeService{name}
 		}),
 		pane.Action{ID: "topology.undo", Key: "ctrl+z", Title: "Undo the last change", Do: func() []pane.Intent {
 			return []pane.Intent{pane.Act{ID: "text.take-back"}}
+		}},
+		pane.Action{ID: "topology.redo", Key: "ctrl+y", Title: "Redo the last change", Do: func() []pane.Intent {
+			return []pane.Intent{Redo{}}
 		}})
 }
 
@@ -182,7 +187,7 @@ func (p *Pane) handleDesignMouse(msg tea.MouseMsg) []pane.Intent {
 }
 
 // openContextMenu selects the service under the pointer and offers its edits. Outside of the boxes, it offers to add a
-// service and to undo.
+// service, to undo and to redo.
 func (p *Pane) openContextMenu(at tea.Mouse, name string) (intents []pane.Intent) {
 	at.Button = tea.MouseLeft
 
@@ -193,7 +198,9 @@ func (p *Pane) openContextMenu(at tea.Mouse, name string) (intents []pane.Intent
 	c := pane.Choose{Title: i18n.Raw(name), Options: p.editActions()}
 	if name == "" {
 		c.Title = p.Title()
-		c.Options = slices.Delete(c.Options, 1, len(c.Options)-1)
+		c.Options = slices.DeleteFunc(c.Options, func(a pane.Action) bool {
+			return !slices.Contains([]string{"topology.add", "topology.undo", "topology.redo"}, a.ID)
+		})
 	}
 
 	return append(intents, c)
