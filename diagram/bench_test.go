@@ -27,7 +27,7 @@ func estate(nodes int) Graph {
 		for range 1 + rnd.IntN(2) {
 			to := soft[rnd.IntN(len(soft))]
 			for range 2 + rnd.IntN(6) {
-				g.Edges = append(g.Edges, Edge{soft[rnd.IntN(len(soft))], to, fmt.Sprintf("P%d", p), false})
+				g.Edges = append(g.Edges, Edge{From: soft[rnd.IntN(len(soft))], To: to, Label: fmt.Sprintf("P%d", p)})
 			}
 		}
 	}

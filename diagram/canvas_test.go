@@ -33,7 +33,7 @@ func shop(apps int) Graph {
 		add(vm+"/tomcat/book", vm+"/tomcat", "guestbook", "GuestBook", false, "needs MySQL")
 		g.Edges = append(g.Edges, Edge{
 			"/front/balancer", vm + "/tomcat", "Tomcat", false,
-		}, Edge{vm + "/tomcat/book", "/back/mysql", "MySQL", false})
+		}, Edge{From: vm + "/tomcat/book", To: "/back/mysql", Label: "MySQL"})
 	}
 
 	add("/back", "", "back", "VM", true)

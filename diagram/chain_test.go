@@ -22,11 +22,11 @@ func tiers() Graph {
 			{ID: "cache", Parent: "back"},
 		},
 		Edges: []Edge{
-			{"web", "app1", "App", false},
-			{"web", "app2", "App", false},
-			{"app1", "db", "DB", false},
-			{"app2", "db", "DB", false},
-			{"app1", "cache", "Cache", true},
+			{From: "web", To: "app1", Label: "App"},
+			{From: "web", To: "app2", Label: "App"},
+			{From: "app1", To: "db", Label: "DB"},
+			{From: "app2", To: "db", Label: "DB"},
+			{From: "app1", To: "cache", Label: "Cache", Optional: true},
 		},
 	}
 }
@@ -151,7 +151,7 @@ func exists(g Graph, s Step) bool {
 	}
 
 	for _, e := range g.Edges {
-		if e == (Edge{s.From, s.To, s.Label, s.Optional}) {
+		if e == (Edge{From: s.From, To: s.To, Label: s.Label, Optional: s.Optional}) {
 			return true
 		}
 	}

@@ -35,10 +35,22 @@ type Node struct {
 	Machine bool     // the node is shown at the zoom level Machines even if it is inside another box
 	Mark    bool     // the box reserves space for a state glyph
 
-	// Badges and Shape are only used by package overview.
+	// Badges, Card and Shape are only used by package overview.
 	Badges []Badge
+	Card   Card
 	Shape  Shape
 }
+
+// Card is what a box says below its name, as far as there is room. A box without a Role has only its name and badges.
+type Card struct {
+	Role   string // such as "database"
+	Port   string // such as ":5432"
+	Source string // such as the name of an image
+	Status string // such as "2 replicas"; the caller may draw the current state in its place
+}
+
+// GuessMark stands for the label of a guessed edge if there is no room for the label.
+const GuessMark = "?"
 
 // Badge is a short text after the name of a box.
 type Badge struct {
@@ -62,6 +74,7 @@ type Edge struct {
 	From, To string // node IDs
 	Label    string // the prefix that is imported
 	Optional bool   // an optional edge is drawn dashed
+	Guessed  bool   // no import confirms the edge
 }
 
 // Zoom is the level of detail.
@@ -154,8 +167,10 @@ const (
 	Tag
 	States  // placeholder blanks, one for each state glyph
 	Alert   // a warning that something is missing
-	Sign    // a remark that is one cell wide
+	Sign    // a remark that is one cell wide; a space reserves the room for one
 	Bracket // a bracket that replaces the border of a box
+	Role    // see Card
+	Status  // see Card
 )
 
 // Text is a run of text in a box.

@@ -47,7 +47,7 @@ func random(rnd *rand.Rand, nodes, prefixes int) Graph {
 
 		for _, f := range from {
 			for _, t := range to {
-				g.Edges = append(g.Edges, Edge{f, t, fmt.Sprintf("P%d", p), rnd.IntN(5) == 0})
+				g.Edges = append(g.Edges, Edge{From: f, To: t, Label: fmt.Sprintf("P%d", p), Optional: rnd.IntN(5) == 0})
 			}
 		}
 	}

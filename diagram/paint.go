@@ -75,8 +75,6 @@ func (p *Picture) Cells(view cell.Rect, yield func(Cell)) {
 			c.clearBehindTitle(b)
 		} else if b.Bare {
 			c.erase(Point{b.X, b.Y}, b.W)
-		} else if n := len(b.Texts); n > 0 && b.Texts[n-1].Kind == Sign {
-			c.erase(b.Texts[n-1].Point, 1)
 		}
 	}
 

@@ -3,6 +3,7 @@ package tui_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -32,6 +33,9 @@ func sitAtUsual(t testing.TB, w, h int) *driver {
 	return sitAt(t, p.dir, w, h)
 }
 
+// overflow matches what the line below the diagram says about the parts that are off screen.
+var overflow = regexp.MustCompile(`(?m)[▴▾] \d+ more| [◂▸]+$`)
+
 // seeAllServices checks that the picture has every name, and no arrow that says that it goes on.
 func (p *driver) seeAllServices() {
 	p.t.Helper()
@@ -52,9 +56,8 @@ func (p *driver) seeAllServices() {
 		picture += "\n" + string([]rune(row + strings.Repeat(" ", left))[left:])
 	}
 
-	last := strings.LastIndex(picture, "\n")
 	for _, s := range services.Of(p.ws.Snapshot().Result.App).Services {
-		if !strings.Contains(picture[:last], s.Name) || strings.ContainsAny(picture[last:], "◂▴▾▸") {
+		if !strings.Contains(picture, s.Name) || overflow.MatchString(picture) {
 			p.t.Fatalf("%s is not visible, or the picture scrolls\n%s", s.Name, p.Screen())
 		}
 	}
@@ -88,7 +91,7 @@ func TestAllServicesAreVisible(t *testing.T) {
 	}
 	p := sitAtUsual(t, 80, 24)
 	p.fitsAt("usual", large, small)
-	p.See("visitors", "web ×3 ●●●", "│ postgresql ●", " sql", " cache", " amqp", "(job)")
+	p.See("users", "web ×3 ●●●", "postgresql ●", "(job)")
 
 	r := rand.New(rand.NewPCG(1, 0))
 	for k, n := range []int{8, 20} { // a chain with shortcuts needs the most room

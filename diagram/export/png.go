@@ -158,6 +158,7 @@ func (r *canvas) drawBox(b *diagram.Box) {
 			diagram.Name:   textColor,
 			diagram.Kind:   kindColor,
 			diagram.Detail: mutedColor,
+			diagram.Role:   mutedColor,
 		}[t.Kind]
 		r.drawText(t.X*cellW, t.Y*cellH+13, t.Text, cmp.Or(c, textColor), t.Kind == diagram.Name && b.Depth == 0)
 	}

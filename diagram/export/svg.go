@@ -130,6 +130,7 @@ func (d *svgWriter) writeBoxes() {
 				diagram.Name:   "name",
 				diagram.Kind:   "kind",
 				diagram.Detail: "detail",
+				diagram.Role:   "detail",
 			}[t.Kind]
 
 			if t.Y == b.Y && !b.Bare {

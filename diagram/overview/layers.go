@@ -11,6 +11,9 @@ import (
 )
 
 // layeredLayout is a layered drawing in the style of Sugiyama, in which wires take the place of edges.
+//
+// Its names describe the flow Down: x and the widths are measured across the flow, y and the heights along it. For the
+// flow Right, they are swapped when the picture is drawn.
 type layeredLayout struct {
 	style
 	d     *dag
@@ -18,6 +21,8 @@ type layeredLayout struct {
 	items []*item // the item of each node; nil for a node without edges
 	rows  [][]*item
 	width int
+	// tangled means that two wires would overlap, so that the drawing cannot be used.
+	tangled bool
 }
 
 // net is one wire. The graph has an edge between each of its top items and each of its bottom items.
@@ -29,10 +34,11 @@ type net struct {
 // item is a box, or a wire that passes a layer.
 type item struct {
 	node            int // -1 for a wire
-	caption         caption
+	content         content
 	layer           int
 	x, y            int
 	w, h            int
+	lead            int    // the room before the box, for the name of an origin
 	widthWithLabels int    // the width including labels
 	in, out         []*pin // the pins at the top and at the bottom of the item
 	neighbours      [2][]*item
@@ -49,33 +55,40 @@ type pin struct {
 	x     int
 }
 
-// width returns the number of columns that a pin needs, including one spare column.
-func (p *pin) width() int {
-	if p.label == "" {
-		return 2
+// pinWidth returns the room that a pin needs across the flow. In the flow Right, its label is on the wire.
+func (s style) pinWidth(p *pin) int {
+	if p.label == "" || s.flow == diagram.Right {
+		return s.pinStep()
 	}
 	return cell.Width(p.label) + 3
 }
 
+// newItem returns the item of a node, with its size on the screen. width is the width of the window.
 func newItem(d *dag, node int, s style, width int) *item {
-	n := d.nodes[node]
-	if s.framed && n.Shape == diagram.Boxed {
-		n.Badges = slices.DeleteFunc(slices.Clone(n.Badges), isSign)
-	}
+	const frameAndSign = 4 + signWidth
 
-	it := &item{node: node, caption: captionOf(n, min(s.maxTextWidth, width-4))}
-	it.w, it.h = s.minSize(d.nodes[node], it.caption)
+	it := &item{node: node, content: s.contentOf(d.nodes[node], width-frameAndSign)}
+	it.w, it.h = s.minSize(d.nodes[node], it.content)
 	return it
 }
 
 func (it *item) middle() int { return it.x + (it.w-1)/2 }
 
-// newLayeredLayout makes an item for each node of d, bundles the edges, and assigns the items to rows for the available
-// width. The width of the result is the width of its widest row.
-func newLayeredLayout(d *dag, s style, width int) *layeredLayout {
+// newLayeredLayout makes an item for each node of d, bundles the edges, and assigns the items to rows for a window of w
+// by h cells. The width of the result is the width of its widest row.
+func newLayeredLayout(d *dag, s style, w, h int) *layeredLayout {
 	l := &layeredLayout{style: s, d: d, items: make([]*item, len(d.nodes))}
 	for _, n := range d.order {
-		l.items[n] = newItem(d, n, s, width)
+		it := newItem(d, n, s, w)
+		size := s.orient(it.w, it.h)
+		it.w = size.X
+		it.h = size.Y
+
+		if d.origins[n] != "" {
+			it.lead = 1 + s.padding.vertical
+		}
+
+		l.items[n] = it
 	}
 
 	l.bundleEdges()
@@ -84,7 +97,8 @@ func newLayeredLayout(d *dag, s style, width int) *layeredLayout {
 		l.widenForPins(l.items[n])
 	}
 
-	l.assignLayers(width)
+	l.assignLayers(s.orient(w, h).X)
+	l.equalizeHeights()
 	l.addPassages()
 
 	for _, row := range l.rows {
@@ -94,19 +108,55 @@ func newLayeredLayout(d *dag, s style, width int) *layeredLayout {
 	return l
 }
 
-func (l *layeredLayout) widthOf(row []*item) int {
-	w := -l.gap
+// equalizeHeights gives all boxes of a layer the same height.
+func (l *layeredLayout) equalizeHeights() {
+	for _, row := range l.rows {
+		height := heightOf(row)
+		for _, it := range row {
+			it.h = height
+		}
+	}
+}
+
+func heightOf(row []*item) (h int) {
 	for _, it := range row {
-		w += it.widthWithLabels + l.gap
+		h = max(h, it.h)
+	}
+	return h
+}
+
+func (l *layeredLayout) widthOf(row []*item) int {
+	w := -l.gap()
+	for _, it := range row {
+		w += it.lead + it.widthWithLabels + l.gap()
 	}
 	return w
 }
 
-func (l *layeredLayout) minHeight() int {
-	if l.framed {
-		return 3*len(l.rows) - 2
+// minHeight returns the height that the layers need at least.
+func (l *layeredLayout) minHeight() (h int) {
+	for _, row := range l.rows {
+		h += heightOf(row)
 	}
-	return 2*len(l.rows) - 1
+
+	if !l.isFramed() {
+		h += len(l.rows) - 1 // the arrow heads
+	}
+
+	return h
+}
+
+// labelOf returns the label at the arrow head of an edge that leads to a node. It omits what the box already says.
+func (l *layeredLayout) labelOf(e edgeAttrs, to int) string {
+	isTooLong := cell.Width(e.label) > l.maxLabelWidth
+	switch card := l.d.nodes[to].Card; {
+	case e.guessed && isTooLong:
+		return diagram.GuessMark
+	case l.maxLabelWidth == 0, l.form >= small && (e.label == card.Port || e.label == card.Role):
+		return ""
+	}
+
+	return cell.Cut(e.label, l.maxLabelWidth, "..")
 }
 
 // bundleEdges merges edges into nets. Edges share a net if their bottom nodes have the same top nodes.
@@ -116,6 +166,7 @@ func (l *layeredLayout) bundleEdges() {
 		var meanings []edgeAttrs
 		tops := map[edgeAttrs][]int{}
 		for _, e := range l.d.up[n] {
+			e.label = l.labelOf(e.edgeAttrs, n)
 			if tops[e.edgeAttrs] == nil {
 				meanings = append(meanings, e.edgeAttrs)
 			}
@@ -140,7 +191,7 @@ func (l *layeredLayout) bundleEdges() {
 
 			it := l.items[n]
 			l.nets[k].bottoms = append(l.nets[k].bottoms, it)
-			it.in = append(it.in, &pin{net: k, item: it, label: cell.Cut(m.label, l.maxLabelWidth, "..")})
+			it.in = append(it.in, &pin{net: k, item: it, label: m.label})
 		}
 	}
 }
@@ -149,17 +200,22 @@ func (l *layeredLayout) bundleEdges() {
 func (l *layeredLayout) widenForPins(it *item) {
 	pins := 0
 	for _, p := range it.in {
-		pins += p.width()
+		pins += l.pinWidth(p)
 	}
 
-	it.w = max(it.w, 2*len(it.out)+2)
+	it.w = max(it.w, l.pinStep()*len(it.out)+2)
 	if len(it.in) > 1 {
 		it.w = max(it.w, pins+2)
 	}
 
+	if l.flow == diagram.Right {
+		it.widthWithLabels = it.w
+		return
+	}
+
 	it.w = max(it.w, 4)
 	it.widthWithLabels = max(it.w, pins+1)
-	if len(it.in) == 1 && (l.gap > 0 || it.widthWithLabels > it.w) {
+	if len(it.in) == 1 && (l.gap() > 0 || it.widthWithLabels > it.w) {
 		it.widthWithLabels = max(it.widthWithLabels, (it.w-1)/2+pins)
 	}
 }
@@ -170,14 +226,14 @@ func (l *layeredLayout) assignLayers(width int) {
 	used := make([]int, len(l.d.order)+1)
 	first := 0
 
-	width += l.gap
+	width += l.gap()
 	if l.wrap {
-		width -= min(len(l.nets), 1+width/30) * (passageWidth + l.gap)
+		width -= min(len(l.nets), 1+width/30) * (l.passageWidth() + l.gap())
 	}
 
 	full := func(layer int, it *item) bool {
 		return l.wrap &&
-			used[layer] > 0 && used[layer]+it.widthWithLabels+l.gap > width
+			used[layer] > 0 && used[layer]+it.widthWithLabels+l.gap() > width
 	}
 	for _, n := range l.d.order {
 		it := l.items[n]
@@ -190,7 +246,7 @@ func (l *layeredLayout) assignLayers(width int) {
 			it.layer++
 		}
 
-		used[it.layer] += it.widthWithLabels + l.gap
+		used[it.layer] += it.widthWithLabels + l.gap()
 
 		if l.d.nodes[n].Shape == diagram.Origin {
 			first++
@@ -204,9 +260,10 @@ func (l *layeredLayout) assignLayers(width int) {
 			lowest = min(lowest, l.items[e.bottom].layer-1)
 		}
 
-		if len(it.in) == 0 && it.layer >= first && !full(lowest, it) {
-			used[it.layer] -= it.widthWithLabels + l.gap
-			used[lowest] += it.widthWithLabels + l.gap
+		isSource := len(it.in) == 0 && len(it.out) > 0 && it.lead == 0
+		if isSource && it.layer >= first && !full(lowest, it) {
+			used[it.layer] -= it.widthWithLabels + l.gap()
+			used[lowest] += it.widthWithLabels + l.gap()
 			it.layer = lowest
 		}
 
@@ -218,15 +275,16 @@ func (l *layeredLayout) assignLayers(width int) {
 	}
 }
 
-// passageWidth is the width of a wire that passes through a layer: a blank column, the wire and a spare column.
-const passageWidth = 3
+// passageWidth returns the width of a wire that passes through a layer. In the flow Down, it has a blank column before
+// it and a spare column after it.
+func (s style) passageWidth() int { return 2*s.pinStep() - 1 }
 
 // addPassages adds an item for each layer that a net passes through, and finds the neighbours of all items.
 func (l *layeredLayout) addPassages() {
 	byLayer := func(a, b *item) int { return a.layer - b.layer }
 	for k, n := range l.nets {
 		for y := slices.MinFunc(n.tops, byLayer).layer + 1; y < slices.MaxFunc(n.bottoms, byLayer).layer; y++ {
-			it := &item{node: -1, layer: y, w: passageWidth, widthWithLabels: passageWidth}
+			it := &item{node: -1, layer: y, w: l.passageWidth(), widthWithLabels: l.passageWidth()}
 			it.in = []*pin{{net: k, item: it}}
 			it.out = it.in
 			l.rows[y] = append(l.rows[y], it)
@@ -308,9 +366,14 @@ func (l *layeredLayout) sweep(side, width int, reorder bool) {
 func (l *layeredLayout) placeRow(row []*item, width int, middle func(*item) int) {
 	spans := make([]span, len(row))
 	for i, it := range row {
-		spans[i] = span{&it.x, middle(it) - (it.w-1)/2, it.widthWithLabels + l.gap}
+		spans[i] = span{&it.x, middle(it) - (it.w-1)/2 - it.lead, it.lead + it.widthWithLabels + l.gap()}
 	}
-	spread(spans, 0, width+l.gap)
+
+	spread(spans, 0, width+l.gap())
+
+	for _, it := range row {
+		it.x += it.lead
+	}
 }
 
 // countCrossings returns the number of pairs of edges that cross between adjacent layers.

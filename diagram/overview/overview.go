@@ -1,7 +1,8 @@
 // Package overview lays out a graph without nesting so that it fits a window.
 //
-// It tries layers of framed boxes, then layers of one-row boxes, and finally a staircase, which needs one row for each
-// node whatever the edges are. Edges share a wire only if each importer on the wire needs each exporter on it.
+// It tries layers of framed boxes with less and less text, from top to bottom or from left to right. Then it tries
+// layers of one-row boxes, and finally a staircase, which needs one row for each node whatever the edges are. Edges
+// share a wire only if each importer on the wire needs each exporter on it.
 package overview
 
 import (
@@ -9,43 +10,29 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/diagram"
-	"github.com/roboconf/workbench/internal/cell"
 )
-
-// style is one way to draw layers.
-type style struct {
-	framed        bool
-	gap           int  // the number of columns between boxes
-	maxLabelWidth int  // the maximum width of a label
-	maxTextWidth  int  // the maximum width of the text of a box
-	wrap          bool // boxes that do not fit into their layer move to the next layer
-}
-
-// styles are tried in this order.
-var styles = []style{
-	{true, 3, 24, 44, false},
-	{true, 1, 14, 36, false},
-	{true, 1, 14, 36, true},
-	{true, 0, 12, 36, false},
-	{false, 2, 14, 36, false},
-	{false, 1, 12, 30, true},
-}
 
 // maxLayeredNodes is the number of connected nodes above which a layered drawing is too large for a window and too slow
 // to compute.
 const maxLayeredNodes = 48
 
-// Layout returns the most spacious picture that fits a window, or the most compact picture if none fits. Edges of
+// Layout returns the most detailed picture that fits a window, or the most compact picture if none fits. Edges of
 // unboxed nodes are omitted.
 func Layout(g diagram.Graph, w, h int) *diagram.Picture {
 	d := newDAG(g)
+	if len(d.order) > maxLayeredNodes {
+		return layoutStairs(d, w)
+	}
+
+	graphs := map[diagram.Flow]*dag{diagram.Down: d, diagram.Right: d.withoutOrigins()}
+	hasCards := slices.ContainsFunc(d.nodes, func(n diagram.Node) bool { return n.Card.Role != "" })
 	for _, s := range styles {
-		if len(d.order) > maxLayeredNodes {
-			break
+		if s.form > compact && !hasCards {
+			continue
 		}
 
-		if l := newLayeredLayout(d, s, w); l.width <= w && l.minHeight() <= h {
-			if p := l.draw(w, h); p.W <= w && p.H <= h {
+		for _, s.flow = range s.flows(w, h) {
+			if p := layoutLoosely(graphs[s.flow], s, w, h); p != nil {
 				return p
 			}
 		}
@@ -54,19 +41,59 @@ func Layout(g diagram.Graph, w, h int) *diagram.Picture {
 	return layoutStairs(d, w)
 }
 
+// layoutLoosely returns the picture in one style, with as much space between the boxes as the window allows and as
+// looks good. It returns nil if the picture does not fit the window.
+func layoutLoosely(d *dag, s style, w, h int) *diagram.Picture {
+	l := newLayeredLayout(d, s, w, h)
+	tight := l.drawIfFits(w, h)
+	if tight == nil || !s.isFramed() || s.wrap || len(l.rows) == 0 {
+		return tight
+	}
+
+	const maxColumnGap, maxRowGap, maxColumnStretch, maxRowStretch = 8, 3, 12, 2
+	spareColumns := w - tight.W
+	spareRows := h - tight.H
+	widest := len(slices.MaxFunc(l.rows, func(a, b []*item) int { return len(a) - len(b) }))
+
+	if s.flow == diagram.Right {
+		if s.denseTracks && spareColumns >= len(l.nets) { // each wire needs one more column at most
+			s.denseTracks = false
+			spareColumns -= len(l.nets)
+		}
+
+		s.stretch = min(spareColumns/len(l.rows), maxColumnStretch)
+	} else {
+		s.stretch = min(spareRows/len(l.rows), maxRowStretch)
+	}
+
+	spread := s
+	spread.rowGap = min(s.rowGap+spareRows/widest, maxRowGap)
+	spread.columnGap = min(s.columnGap+spareColumns/(widest+1), maxColumnGap)
+
+	for _, loose := range []style{spread, s} {
+		if p := newLayeredLayout(d, loose, w, h).drawIfFits(w, h); p != nil {
+			return p
+		}
+	}
+
+	return tight
+}
+
 // Framed returns a picture of framed boxes with unlimited height, for formats that do not draw wires as characters. The
 // picture exceeds the width only if it must.
 func Framed(g diagram.Graph, w int) *diagram.Picture {
 	d := newDAG(g)
-	for _, s := range styles {
-		if s.framed && s.gap > 0 && len(d.order) <= maxLayeredNodes {
-			if l := newLayeredLayout(d, s, w); l.width <= w {
-				return l.draw(w, math.MaxInt)
-			}
+	for _, s := range documentStyles {
+		if len(d.order) > maxLayeredNodes {
+			break
+		}
+
+		if l := newLayeredLayout(d, s, w, math.MaxInt); l.width <= w {
+			return l.draw(w, math.MaxInt)
 		}
 	}
 
-	return newLayeredLayout(d, styles[1], w).draw(w, math.MaxInt)
+	return newLayeredLayout(d, documentStyles[1], w, math.MaxInt).draw(w, math.MaxInt)
 }
 
 // dag is a graph whose edges all lead down.
@@ -75,6 +102,8 @@ type dag struct {
 	up, down    [][]edge // the edges above and below each node
 	order       []int    // the nodes with edges, in topological order
 	unconnected []int    // the nodes without edges
+	// origins has the name of the origin that leads to a node, if that edge is not part of the graph.
+	origins map[int]string
 }
 
 type edge struct {
@@ -86,6 +115,7 @@ type edge struct {
 type edgeAttrs struct {
 	label    string
 	optional bool
+	guessed  bool
 	upwards  bool // the bottom node needs the top node
 }
 
@@ -111,13 +141,35 @@ func newDAG(g diagram.Graph) *dag {
 		if ok && ok2 && from != to && !known[[2]int{from, to}] &&
 			d.nodes[from].Shape != diagram.Unboxed && d.nodes[to].Shape == diagram.Boxed {
 			known[[2]int{from, to}] = true
-			needs[from] = append(needs[from], edge{from, to, edgeAttrs{label: e.Label, optional: e.Optional}})
+			attrs := edgeAttrs{label: e.Label, optional: e.Optional, guessed: e.Guessed}
+			needs[from] = append(needs[from], edge{from, to, attrs})
 		}
 	}
 
 	d.breakCycles(needs)
 	d.sortTopologically()
 	return d
+}
+
+// withoutOrigins returns a copy of the graph in which the origins have no edges, and so need no layer. Their names are
+// drawn above the boxes that they lead to.
+func (d *dag) withoutOrigins() *dag {
+	rest := &dag{nodes: d.nodes, up: slices.Clone(d.up), down: slices.Clone(d.down), origins: map[int]string{}}
+	for n, node := range d.nodes {
+		if node.Shape != diagram.Origin {
+			continue
+		}
+
+		for _, e := range d.down[n] {
+			rest.origins[e.bottom] = node.Name
+			rest.up[e.bottom] = slices.DeleteFunc(slices.Clone(rest.up[e.bottom]), func(e edge) bool { return e.top == n })
+		}
+
+		rest.down[n] = nil
+	}
+
+	rest.sortTopologically()
+	return rest
 }
 
 // breakCycles stores the edges in the DAG. It reverses each edge that leads back to an ancestor in a depth-first
@@ -169,47 +221,10 @@ func (d *dag) sortTopologically() {
 	for n := range d.nodes {
 		switch {
 		case len(d.up[n]) > 0:
-		case len(d.down[n]) > 0:
+		case len(d.down[n]) > 0, d.origins[n] != "":
 			visit(n)
 		case d.nodes[n].Shape != diagram.Origin:
 			d.unconnected = append(d.unconnected, n)
 		}
 	}
-}
-
-// caption is the name of a node, followed by its badges.
-type caption []diagram.Badge
-
-// captionOf returns the caption of a node. It shortens the longest texts until the caption fits the width w, or until
-// they would become unrecognizable.
-func captionOf(n diagram.Node, w int) caption {
-	const minimum = 5
-	whole := append(caption{{Kind: diagram.Name, Text: n.Name}}, n.Badges...)
-	c := slices.Clone(whole)
-	for maximum := max(w, minimum); c.width() > w && maximum >= minimum; maximum-- {
-		for i, b := range whole {
-			if b.Kind != diagram.Kind && b.Kind != diagram.States {
-				c[i].Text = elideMiddle(b.Text, maximum)
-			}
-		}
-	}
-
-	return c
-}
-
-// elideMiddle shortens a text to w cells by removing its middle, because names often differ only at their ends.
-func elideMiddle(text string, w int) string {
-	if cell.Width(text) <= w {
-		return text
-	}
-	end := cell.CutStart(text, (w-2)/2, "")
-	return cell.Cut(text, w-cell.Width(end), "..") + end
-}
-
-func (c caption) width() int {
-	w := len(c) - 1
-	for _, b := range c {
-		w += cell.Width(b.Text)
-	}
-	return max(w, 1)
 }

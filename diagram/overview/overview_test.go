@@ -28,6 +28,11 @@ func random(seed uint64, limit int) (g diagram.Graph) {
 			node.Badges = []diagram.Badge{{Kind: diagram.Kind, Text: "×12"}, {Kind: diagram.States, Text: "*****"}}
 		}
 
+		if seed%2 == 0 {
+			node.Card = diagram.Card{Role: "database", Port: ":5432", Source: node.Name, Status: "1 replica"}
+			node.Badges = append(node.Badges, diagram.Badge{Kind: diagram.Sign, Text: " "})
+		}
+
 		g.Nodes = append(g.Nodes, node)
 
 		for j := range n {
@@ -35,19 +40,27 @@ func random(seed uint64, limit int) (g diagram.Graph) {
 			if i != j && []bool{j == i+1, i == 0, j == n-1, some && i < j, some, some && j/4 == i/4+1}[shape] {
 				label := []string{"sql", "http-backend", ""}[(j+r.IntN(9)/8)%3]
 				e := diagram.Edge{From: node.ID, To: fmt.Sprint(j), Label: label, Optional: r.IntN(9) == 0}
+				e.Guessed = j%5 == 4
 				g.Edges = append(g.Edges, e)
 			}
 		}
 	}
 
-	g.Nodes = append(g.Nodes, diagram.Node{ID: "v", Name: "visitors", Shape: diagram.Origin})
+	g.Nodes = append(g.Nodes, diagram.Node{ID: "v", Name: "users", Shape: diagram.Origin})
 	g.Edges = append(g.Edges, diagram.Edge{From: "v", To: "0"})
 	return g
 }
 
 // The windows are those of Run and Design, at 80×24 and at 160×50.
 func TestAnyGraphFitsAndReadsRight(t *testing.T) {
-	for _, c := range []struct{ nodes, w, h int }{{8, 41, 11}, {8, 80, 17}, {20, 89, 32}, {20, 60, 34}} {
+	for _, c := range []struct{ nodes, w, h int }{
+		{8, 41, 11},
+		{8, 80, 17},
+		{20, 89, 32},
+		{20, 60, 34},
+		{8, 160, 38},
+		{4, 80, 15},
+	} {
 		for s := *seed; s < *seed+150; s++ {
 			g := random(s, c.nodes)
 			p := Layout(g, c.w, c.h)
@@ -70,9 +83,8 @@ func TestFramedReadsRight(t *testing.T) {
 
 // faultOf compares a graph with what a reader finds who follows the characters of its picture.
 func faultOf(g diagram.Graph, p *diagram.Picture) string {
-	rows := strings.Split(p.Text(diagram.Unicode()), "\n")
 	want := map[[2]string]bool{}
-	if len(p.Boxes) != len(g.Nodes)-1 || !strings.Contains(rows[0], "visitors") {
+	if len(p.Boxes) != len(g.Nodes)-1 || !strings.Contains(p.Text(diagram.Unicode()), "users") {
 		return "a node is missing"
 	}
 
@@ -80,6 +92,13 @@ func faultOf(g diagram.Graph, p *diagram.Picture) string {
 		for _, b := range p.Boxes[:i] {
 			if !a.Intersect(b.Rect).Empty() {
 				return "boxes overlap"
+			}
+		}
+
+		for _, text := range a.Texts {
+			inside := text.X > a.X && text.X+cell.Width(text.Text) < a.X+a.W && text.Y > a.Y && text.Y < a.Y+a.H-1
+			if !a.Bare && !inside {
+				return fmt.Sprintf("%q is not inside its frame", text.Text)
 			}
 		}
 	}
@@ -90,9 +109,19 @@ func faultOf(g diagram.Graph, p *diagram.Picture) string {
 
 	r := reader{p, map[diagram.Point]diagram.Cell{}, map[[2]string]bool{}}
 	p.Cells(cell.Rect{W: p.W, H: p.H}, func(c diagram.Cell) { r.cells[diagram.Point{X: c.X, Y: c.Y}] = c })
+	r.bridgeLabels()
+
 	for _, b := range p.Boxes {
 		if p.Stacked {
 			r.descend(b)
+			continue
+		}
+
+		if p.Flow == diagram.Right {
+			for y := b.Y; y < b.Y+b.H; y++ {
+				r.leave(b, diagram.Point{X: b.X, Y: y}, diagram.West)
+				r.leave(b, diagram.Point{X: b.X + b.W - 1, Y: y}, diagram.East)
+			}
 			continue
 		}
 
@@ -117,6 +146,19 @@ type reader struct {
 
 func next(p diagram.Point, s diagram.Side) diagram.Point {
 	return diagram.Point{X: p.X + []int{0, 1, 0, -1}[s], Y: p.Y + []int{-1, 0, 1, 0}[s]}
+}
+
+// bridgeLabels continues the horizontal wires through the labels that are written on them.
+func (r reader) bridgeLabels() {
+	for _, n := range r.Notes {
+		if r.Flow != diagram.Right || n.End == n.Point {
+			continue
+		}
+
+		for x := range cell.Width(n.Text) {
+			r.cells[diagram.Point{X: n.X + x, Y: n.Y}] = diagram.Cell{Arms: diagram.ArmE | diagram.ArmW, Box: -1}
+		}
+	}
 }
 
 // leave follows the wire that leaves a box at a cell, if any, to all its arrow heads.

@@ -8,15 +8,52 @@ import (
 	"github.com/roboconf/workbench/internal/cell"
 )
 
+// drawIfFits returns the picture for a window of w by h cells, or nil if it is larger or its wires are tangled.
+func (l *layeredLayout) drawIfFits(w, h int) *diagram.Picture {
+	if room := l.orient(w, h); l.width > room.X || l.minHeight() > room.Y {
+		return nil
+	}
+
+	p := l.draw(w, h)
+	if l.tangled || p.W > w || p.H > h {
+		return nil
+	}
+
+	return p
+}
+
 // draw returns the picture for a window of w by h cells. The picture may be larger than the window.
 func (l *layeredLayout) draw(w, h int) *diagram.Picture {
-	const slack = 16 // columns that may be spent on straight wires
-	l.arrange(max(l.width, min(w, l.width+slack)))
 	loose := wrapIntoRows(l.d, l.d.unconnected, l.style, w)
 	looseW, looseH := totalSize(loose)
-	l.centerInWidth(looseW)
 
-	s := &canvas{d: l.d, Picture: diagram.Picture{Wires: make([]diagram.Wire, len(l.nets))}}
+	// Some columns or rows may be spent on straight wires.
+	const spareColumns, spareRows = 16, 4
+	if l.flow == diagram.Right {
+		l.arrange(max(l.width, min(h-looseH, l.width+spareRows)))
+		l.centerInWidth(0)
+	} else {
+		l.arrange(max(l.width, min(w, l.width+spareColumns)))
+		l.centerInWidth(looseW)
+	}
+
+	s := &canvas{d: l.d, style: l.style}
+	s.Flow = l.flow
+	s.Wires = make([]diagram.Wire, len(l.nets))
+	l.drawLayers(s)
+
+	if s.H+looseH > h {
+		loose = wrapIntoRows(l.d, s.fillGaps(w, h), l.style, w)
+	} else if (!l.isFramed() || l.stretch > 0) && s.H > 0 && looseH > 0 && s.H+looseH < h {
+		s.H++
+	}
+
+	s.appendRows(loose, max(s.W, looseW))
+	return &s.Picture
+}
+
+// drawLayers draws the boxes of all layers, and the wires between them.
+func (l *layeredLayout) drawLayers(s *canvas) {
 	y := 0
 	for k, row := range l.rows {
 		c := channel{layeredLayout: l}
@@ -25,26 +62,25 @@ func (l *layeredLayout) draw(w, h int) *diagram.Picture {
 			y = c.bottom
 		}
 
-		top := y
 		for _, it := range row {
-			it.y = top
-			if it.node >= 0 {
-				s.addNode(it.node, it.caption, cell.Rect{X: it.x, Y: top, W: it.w, H: it.h})
+			it.y = y
+			if it.node < 0 {
+				continue
 			}
-			y = max(y, top+max(it.h, 1))
+
+			at := l.orient(it.x, y)
+			size := l.orient(it.w, it.h)
+			box := cell.Rect{X: at.X, Y: at.Y, W: size.X, H: size.Y}
+			s.addNode(it.node, it.content, box)
+
+			if it.lead > 0 {
+				s.addOrigin(it.node, box, it.lead)
+			}
 		}
 
+		y += max(heightOf(row), 1)
 		c.drawOn(s)
 	}
-
-	if s.H+looseH > h {
-		loose = wrapIntoRows(l.d, l.fillGaps(s, w), l.style, w)
-	} else if !l.framed && s.H > 0 && looseH > 0 && s.H+looseH < h {
-		s.H++
-	}
-
-	s.appendRows(loose, max(s.W, looseW))
-	return &s.Picture
 }
 
 // centerInWidth centres the layers in a width, or moves them to the left edge if they are wider.
@@ -57,40 +93,13 @@ func (l *layeredLayout) centerInWidth(width int) {
 	left := all[0].x
 	right := 0
 	for _, it := range all {
-		left = min(left, it.x)
+		left = min(left, it.x-it.lead)
 		right = max(right, it.x+it.widthWithLabels)
 	}
 
 	for _, it := range all {
 		it.x += max(0, width-right+left)/2 - left
 	}
-}
-
-// fillGaps draws nodes without edges at the right end of layers, and returns the nodes for which there was no room.
-func (l *layeredLayout) fillGaps(s *canvas, width int) (rest []int) {
-	for _, node := range l.d.unconnected {
-		it := newItem(l.d, node, l.style, width)
-		k := slices.IndexFunc(l.rows, func(row []*item) bool {
-			if !slices.ContainsFunc(row, func(other *item) bool { return other.h >= it.h }) {
-				return false
-			}
-
-			last := row[len(row)-1]
-			it.x = max(last.x+last.w+2, s.W-it.w)
-			it.y = last.y
-
-			return it.x+it.w <= width
-		})
-		if k < 0 {
-			rest = append(rest, node)
-			continue
-		}
-
-		l.rows[k] = append(l.rows[k], it)
-		s.addNode(node, it.caption, cell.Rect{X: it.x, Y: it.y, W: it.w, H: it.h})
-	}
-
-	return rest
 }
 
 // channel is the space between two layers, in which the wires run.
@@ -123,24 +132,56 @@ func (c *channel) route(upper, lower []*item, y int) {
 		}
 	}
 
-	labelled := !c.framed // a box of one row has no border for the arrow head
+	labelWidth := 0
 	for _, it := range lower {
 		c.placeInPins(it)
 		for _, p := range it.in {
 			c.byNet[p.net].bottoms = append(c.byNet[p.net].bottoms, p)
-			labelled = labelled || p.label != ""
+			labelWidth = max(labelWidth, cell.Width(p.label))
 		}
 	}
 
-	if !c.framed && slices.ContainsFunc(c.buses, func(b *bus) bool { return c.nets[b.net].upwards }) {
-		y++
+	if c.flow == diagram.Right {
+		c.alignOutPins(upper)
 	}
 
-	c.bottom = c.assignRows(y)
-	if labelled {
-		c.bottom++
+	before, after := c.margins(labelWidth)
+	c.bottom = c.assignRows(y+before) + after
+}
+
+// margins returns the room before the first bus and after the last one. labelWidth is the width of the longest label.
+func (c *channel) margins(labelWidth int) (before, after int) {
+	hasUpwardWire := slices.ContainsFunc(c.buses, func(b *bus) bool { return c.nets[b.net].upwards })
+	switch {
+	case c.flow == diagram.Right && labelWidth > 0:
+		before, after = 1, labelWidth+2
+	case c.flow == diagram.Right:
+		before, after = 1, 1
+	case !c.isFramed() && hasUpwardWire: // a box of one row has no border for the arrow head
+		before, after = 1, 1
+	case !c.isFramed(), labelWidth > 0:
+		after = 1
+	}
+
+	return before + c.stretch/2, after + (c.stretch+1)/2
+}
+
+// alignOutPins moves the only pin of a box in line with its only destination, if the box reaches that far. The wire
+// then needs no bend.
+func (c *channel) alignOutPins(upper []*item) {
+	for _, it := range upper {
+		if len(it.out) != 1 || it.node < 0 {
+			continue
+		}
+
+		if ends := c.byNet[it.out[0].net].bottoms; len(ends) == 1 && it.hasRoomAt(ends[0].x) {
+			it.out[0].x = ends[0].x
+		}
 	}
 }
+
+// hasRoomAt reports whether a position lies between the corners of a box.
+func (it *item) hasRoomAt(x int) bool { return it.x < x && x < it.x+it.w-1 }
 
 // itemsInLayer returns the items of a layer.
 func itemsInLayer(items []*item, layer int) []*item {
@@ -157,13 +198,18 @@ func (c *channel) placeOutPins(it *item) {
 	spans := make([]span, len(it.out))
 	for i, p := range it.out {
 		next := itemsInLayer(c.nets[p.net].bottoms, it.layer+1)
-		spans[i] = span{&p.x, meanColumn(next, 0), 2}
+		spans[i] = span{&p.x, meanColumn(next, 0), c.pinStep()}
 		if len(it.out) == 1 {
 			spans[i].preferred = it.middle()
-			if to := next[0].middle(); len(next) == 1 && to > it.x && to < it.x+it.w-1 {
+			if to := next[0].middle(); len(next) == 1 && it.hasRoomAt(to) {
 				spans[i].preferred = to
 			}
 		}
+	}
+
+	if c.flow == diagram.Right {
+		spreadPins(spans, it.x+1, it.x+it.w-1)
+		return
 	}
 
 	margin := min(2, (it.w-2*len(spans))/2)
@@ -173,14 +219,19 @@ func (c *channel) placeOutPins(it *item) {
 // placeInPins positions the pins at the top of an item. Each pin goes straight below a top pin of its net if one is
 // near.
 func (c *channel) placeInPins(it *item) {
+	if it.node < 0 && c.flow == diagram.Right {
+		it.in[0].x = it.x
+		return
+	}
+
 	spans := make([]span, len(it.in))
 	for i, p := range it.in {
 		distance := func(top *pin) int { return max(top.x-it.middle(), it.middle()-top.x) }
 		top := slices.MinFunc(c.byNet[p.net].tops, func(a, b *pin) int { return distance(a) - distance(b) })
-		spans[i] = span{&p.x, it.middle(), p.width()}
+		spans[i] = span{&p.x, it.middle(), c.pinWidth(p)}
 		near := distance(top) <= 1 || len(c.byNet[p.net].tops) == 1
-		if len(it.in) > 1 ||
-			(near && top.x > it.x && top.x < it.x+it.w-2 && top.x+p.width() <= it.x+it.widthWithLabels) {
+		fits := top.x > it.x && top.x < it.x+it.w-c.pinStep() && top.x+c.pinWidth(p) <= it.x+it.widthWithLabels
+		if len(it.in) > 1 || (near && fits) {
 			spans[i].preferred = top.x
 		}
 	}
@@ -202,8 +253,7 @@ func spreadPins(spans []span, low, high int) {
 }
 
 // assignRows gives each bus a row, starting at y, and returns the first free row. A bus must be below any bus that
-// comes down in the column of one of its bottom pins. If these constraints form a cycle, the pin moves to its spare
-// column.
+// comes down in the column of one of its bottom pins. If these constraints form a cycle, a pin moves aside.
 func (c *channel) assignRows(y int) (free int) {
 	descends := map[int]*bus{} // the bus that comes down in each column, as long as it has no row
 	for _, b := range c.buses {
@@ -217,14 +267,18 @@ func (c *channel) assignRows(y int) (free int) {
 	todo := c.busesByCrossings()
 	done := []*bus{}
 	for free = y; len(todo) > 0; {
-		k := max(0, slices.IndexFunc(todo, func(b *bus) bool { return !slices.ContainsFunc(b.bottoms, blocked) }))
+		k := slices.IndexFunc(todo, func(b *bus) bool { return !slices.ContainsFunc(b.bottoms, blocked) })
+		if k < 0 {
+			k = slices.IndexFunc(todo, func(b *bus) bool { return c.unblock(b, blocked) })
+		}
+
+		if k < 0 {
+			c.tangled = true
+			k = 0
+		}
+
 		b := todo[k]
 		todo = slices.Delete(todo, k, k+1)
-		for _, p := range b.bottoms {
-			if blocked(p) {
-				p.x++
-			}
-		}
 
 		for _, p := range b.tops {
 			delete(descends, p.x)
@@ -239,7 +293,7 @@ func (c *channel) assignRows(y int) (free int) {
 
 		for _, other := range done {
 			if other.left <= b.right && b.left <= other.right {
-				b.y = max(b.y, other.y+1)
+				b.y = max(b.y, other.y+c.trackStep())
 			}
 		}
 
@@ -248,6 +302,36 @@ func (c *channel) assignRows(y int) (free int) {
 	}
 
 	return free
+}
+
+// unblock moves the blocked bottom pins of a bus aside, and reports whether there was room for all of them. In the flow
+// Down, each pin has a spare column. In the flow Right, it needs a free row of its box.
+func (c *channel) unblock(b *bus, blocked func(*pin) bool) bool {
+	for _, p := range b.bottoms {
+		switch {
+		case !blocked(p):
+		case c.flow == diagram.Down:
+			p.x++
+		case !p.moveToFreeRow(blocked):
+			return false
+		}
+	}
+
+	return true
+}
+
+// moveToFreeRow moves an incoming pin to a position of its box that is neither blocked nor taken by another pin. It
+// reports whether there is one.
+func (p *pin) moveToFreeRow(blocked func(*pin) bool) bool {
+	for x := p.item.x + 1; p.item.hasRoomAt(x); x++ {
+		isTaken := slices.ContainsFunc(p.item.in, func(other *pin) bool { return other.x == x })
+		if !isTaken && !blocked(&pin{net: p.net, x: x}) {
+			p.x = x
+			return true
+		}
+	}
+
+	return false
 }
 
 // updateExtent sets the left and right ends of the bus from its pins.
@@ -290,43 +374,67 @@ func (c *channel) drawOn(s *canvas) {
 	for _, b := range c.buses {
 		n := c.nets[b.net]
 		arms := map[int]int{}
+		line := func(x1, y1, x2, y2 int) {
+			from := c.orient(x1, y1)
+			to := c.orient(x2, y2)
+			s.addLine(b.net, diagram.Line{X1: from.X, Y1: from.Y, X2: to.X, Y2: to.Y, Dashed: n.optional})
+		}
 
 		if b.left == b.right { // draw one segment, because a crossing at the end of a segment would look like a joint
 			b.y = c.bottom
 		}
 
-		s.addLine(b.net, diagram.Line{X1: b.left, Y1: b.y, X2: b.right, Y2: b.y, Dashed: n.optional})
+		line(b.left, b.y, b.right, b.y)
 
 		for _, p := range b.tops {
 			end := diagram.End{Side: diagram.South, Imports: !n.upwards, Exports: n.upwards}
 			end.Point = diagram.Point{X: p.x, Y: p.item.y + max(p.item.h-1, 0)}
-			s.addLine(b.net, diagram.Line{X1: p.x, Y1: end.Y, X2: p.x, Y2: b.y, Dashed: n.optional})
+			line(p.x, end.Y, p.x, b.y)
 			c.attach(s, p, end, 1)
 		}
 
 		for _, p := range b.bottoms {
 			end := diagram.End{Side: diagram.North, Imports: n.upwards, Exports: !n.upwards}
 			end.Point = diagram.Point{X: p.x, Y: c.bottom}
-			s.addLine(b.net, diagram.Line{X1: p.x, Y1: b.y, X2: p.x, Y2: end.Y, Dashed: n.optional})
-			s.addNote(diagram.Point{X: p.x + 2, Y: end.Y - 1}, p.label, diagram.Point{X: p.x, Y: end.Y - 1})
+			line(p.x, b.y, p.x, end.Y)
+			c.drawLabel(s, p)
 			c.attach(s, p, end, -1)
 		}
 
 		for _, p := range slices.Concat(b.tops, b.bottoms) {
 			arms[p.x]++
 			if arms[p.x]+min(p.x-b.left, 1)+min(b.right-p.x, 1) == 3 {
-				s.Wires[b.net].Joints = append(s.Wires[b.net].Joints, diagram.Point{X: p.x, Y: b.y})
+				s.Wires[b.net].Joints = append(s.Wires[b.net].Joints, c.orient(p.x, b.y))
 			}
 		}
 	}
 }
 
+// drawLabel draws the label of a bottom pin: beside the wire in the flow Down, and on the wire in the flow Right.
+func (c *channel) drawLabel(s *canvas, p *pin) {
+	end := c.orient(p.x, c.bottom-1)
+	at := diagram.Point{X: end.X + 2, Y: end.Y}
+	if c.flow == diagram.Right {
+		at.X = end.X - cell.Width(p.label) - c.stretch/4
+	}
+
+	s.addNote(at, p.label, end)
+}
+
 // attach ends a wire at a pin. If boxes have no border, the arrow head is one row outside of the box.
 func (c *channel) attach(s *canvas, p *pin, end diagram.End, outwards int) {
-	if end.Exports && !c.framed {
+	if p.item.node < 0 {
+		return
+	}
+
+	if end.Exports && !c.isFramed() {
 		end.Y += outwards
 	}
-	if p.item.node >= 0 {
-		s.addEnd(p.net, p.item.node, end, p.label)
+
+	if c.flow == diagram.Right {
+		end.Point = c.orient(end.X, end.Y)
+		end.Side = (end.Side + 3) % 4 // South becomes East, and North becomes West
 	}
+
+	s.addEnd(p.net, p.item.node, end, p.label)
 }

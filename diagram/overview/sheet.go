@@ -10,43 +10,20 @@ import (
 // canvas is a picture that is being drawn.
 type canvas struct {
 	diagram.Picture
-	d *dag
+	d     *dag
+	style style
 }
 
-// minSize returns the minimum size of a node.
-func (s style) minSize(n diagram.Node, c caption) (w, h int) {
-	switch {
-	case n.Shape != diagram.Boxed:
-		return c.width(), 1
-	case s.framed:
-		return c.width() + 4, 3
-	}
-	return c.width() + 2, 1
-}
-
-// isSign reports whether a badge is drawn on the frame, where it can appear or disappear without moving anything.
-func isSign(b diagram.Badge) bool { return b.Kind == diagram.Sign }
-
-// addNode draws a node with its caption in the middle. A one-row box gets brackets if there is room for them.
-func (s *canvas) addNode(node int, c caption, r cell.Rect) {
+// addNode draws a node. A one-row box gets brackets if there is room for them.
+func (s *canvas) addNode(node int, c content, r cell.Rect) {
 	n := s.d.nodes[node]
-	at := diagram.Point{X: r.X + (r.W-c.width())/2, Y: r.Y + r.H/2}
+	texts := s.style.textsIn(r, c)
 	if n.Shape == diagram.Origin {
-		s.addNote(at, c[0].Text, at)
+		s.addNote(texts[0].Point, texts[0].Text, texts[0].Point)
 		return
 	}
 
-	b := diagram.Box{Rect: r, ID: n.ID, Parent: -1, Leaf: true, Bare: r.H == 1}
-	for _, part := range c {
-		b.Texts = append(b.Texts, diagram.Text{Point: at, Kind: part.Kind, Text: part.Text})
-		at.X += cell.Width(part.Text) + 1
-	}
-
-	if k := slices.IndexFunc(n.Badges, isSign); k >= 0 && !b.Bare {
-		border := diagram.Point{X: r.X + r.W - 1, Y: at.Y}
-		b.Texts = append(b.Texts, diagram.Text{Point: border, Kind: diagram.Sign, Text: n.Badges[k].Text})
-	}
-
+	b := diagram.Box{Rect: r, ID: n.ID, Parent: -1, Leaf: true, Bare: r.H == 1, Texts: texts}
 	if b.Bare && r.W > c.width() {
 		b.Texts = append(b.Texts,
 			diagram.Text{Point: diagram.Point{X: r.X, Y: r.Y}, Kind: diagram.Bracket, Text: "["},
@@ -55,6 +32,80 @@ func (s *canvas) addNode(node int, c caption, r cell.Rect) {
 
 	s.Add(b)
 	s.growTo(r.X+r.W, r.Y+r.H)
+}
+
+// addOrigin draws the name of the origin of a node some rows above its box, with an arrow to the box.
+func (s *canvas) addOrigin(node int, box cell.Rect, rows int) {
+	name := cell.Cut(s.d.origins[node], box.W, "..")
+	tip := diagram.Point{X: box.X + (box.W-1)/2, Y: box.Y}
+	at := diagram.Point{X: tip.X - (cell.Width(name)-1)/2, Y: tip.Y - rows}
+	s.addNote(at, name, at)
+
+	wire := len(s.Wires)
+	s.Wires = append(s.Wires, diagram.Wire{})
+	s.addLine(wire, diagram.Line{X1: tip.X, Y1: at.Y, X2: tip.X, Y2: tip.Y})
+	s.addEnd(wire, node, diagram.End{Point: tip, Side: diagram.North, Exports: true}, "")
+}
+
+// fillGaps draws the nodes without edges into free places of a window of w by h cells. It returns the nodes for which
+// there was no room.
+func (s *canvas) fillGaps(w, h int) (rest []int) {
+	taken := s.occupiedAreas()
+	for _, node := range s.d.unconnected {
+		it := newItem(s.d, node, s.style, w)
+		isFree := func(r cell.Rect) bool {
+			withMargin := cell.Rect{X: r.X - 1, Y: r.Y, W: r.W + 2, H: r.H}
+			overlaps := func(other cell.Rect) bool { return !other.Intersect(withMargin).Empty() }
+			return r.X >= 0 && r.Y >= 0 && r.X+r.W <= w && r.Y+r.H <= h && !slices.ContainsFunc(taken, overlaps)
+		}
+
+		places := s.placesFor(it, h)
+		k := slices.IndexFunc(places, isFree)
+		if k < 0 {
+			rest = append(rest, node)
+			continue
+		}
+
+		s.addNode(node, it.content, places[k])
+		taken = append(taken, places[k])
+	}
+
+	return rest
+}
+
+// placesFor returns the places that line up with the boxes drawn so far, in a window of h rows. The best come first.
+func (s *canvas) placesFor(it *item, h int) []cell.Rect {
+	var atBottom, beside, below []cell.Rect
+	for _, b := range s.Boxes {
+		atBottom = append(atBottom, cell.Rect{X: b.X, Y: h - it.h, W: it.w, H: it.h})
+		beside = append(beside, cell.Rect{X: max(b.X+b.W+2, s.W-it.w), Y: b.Y, W: it.w, H: it.h})
+		below = append(below, cell.Rect{X: b.X, Y: b.Y + b.H, W: it.w, H: it.h})
+	}
+
+	if s.Flow == diagram.Right {
+		return slices.Concat(atBottom, below, beside)
+	}
+
+	return beside
+}
+
+// occupiedAreas returns the areas of all boxes, notes and lines.
+func (s *canvas) occupiedAreas() (areas []cell.Rect) {
+	for _, b := range s.Boxes {
+		areas = append(areas, b.Rect)
+	}
+
+	for _, n := range s.Notes {
+		areas = append(areas, cell.Rect{X: n.X, Y: n.Y, W: cell.Width(n.Text), H: 1})
+	}
+
+	for _, w := range s.Wires {
+		for _, l := range w.Lines {
+			areas = append(areas, cell.Rect{X: l.X1, Y: l.Y1, W: l.X2 - l.X1 + 1, H: l.Y2 - l.Y1 + 1})
+		}
+	}
+
+	return areas
 }
 
 // growTo enlarges the picture to at least w by h cells.
@@ -102,7 +153,7 @@ type row struct {
 func wrapIntoRows(d *dag, nodes []int, st style, width int) (rows []row) {
 	for k, node := range nodes {
 		n := d.nodes[node]
-		gap := min(max(st.gap, 1), 2)
+		gap := min(max(st.columnGap, 1), 2)
 		it := newItem(d, node, st, width)
 
 		if n.Shape == diagram.Unboxed {
@@ -115,6 +166,7 @@ func wrapIntoRows(d *dag, nodes []int, st style, width int) (rows []row) {
 		r := &rows[len(rows)-1]
 		it.x = r.w + gap
 		r.w = r.w + gap + it.w
+		r.h = max(r.h, it.h)
 		r.items = append(r.items, it)
 	}
 
@@ -134,7 +186,7 @@ func (s *canvas) appendRows(rows []row, width int) {
 	for _, r := range rows {
 		y := s.H
 		for _, it := range r.items {
-			s.addNode(it.node, it.caption, cell.Rect{X: max(0, width-r.w)/2 + it.x, Y: y, W: it.w, H: it.h})
+			s.addNode(it.node, it.content, cell.Rect{X: max(0, width-r.w)/2 + it.x, Y: y, W: it.w, H: r.h})
 		}
 	}
 }

@@ -35,7 +35,7 @@ func layoutStairs(d *dag, width int) *diagram.Picture {
 		}
 
 		right[n] = x + c.width()
-		s.addNode(n, c, cell.Rect{X: x, Y: y, W: c.width(), H: 1})
+		s.addNode(n, content{caption: c}, cell.Rect{X: x, Y: y, W: c.width(), H: 1})
 		s.addLine(y, diagram.Line{X1: x, Y1: y, X2: x, Y2: last[n]})
 
 		s.addEnd(y, n, diagram.End{
@@ -50,13 +50,39 @@ func layoutStairs(d *dag, width int) *diagram.Picture {
 	for y, n := range d.order {
 		tip := diagram.Point{X: at[n].X - step + 1, Y: y}
 		text := strings.Join(s.addBranches(n, at, tip), ",")
-		if x := max(right[n]+1, min(column, width-cell.Width(text))); width-x >= min(cell.Width(text), 4) {
+		if d.nodes[n].Card.Role != "" {
+			s.addRole(n, max(right[n]+1, min(column, width-roleRoom)), width)
+		} else if x := max(right[n]+1, min(column, width-cell.Width(text))); width-x >= min(cell.Width(text), 4) {
 			s.addNote(diagram.Point{X: x, Y: y}, cell.Cut(text, width-x, ".."), tip)
 		}
 	}
 
 	s.appendRows(wrapIntoRows(d, d.unconnected, style{maxTextWidth: width}, width), 0)
 	return &s.Picture
+}
+
+// roleRoom is the width that the column of the roles gets if the captions allow it.
+const roleRoom = 14
+
+// addRole writes the role of a node in the row of its box, from column x on, if it fits the width. It adds the port if
+// there is room, and a mark if an edge to the node is a guess.
+func (s *canvas) addRole(n, x, width int) {
+	node := s.d.nodes[n]
+	mark := ""
+	if slices.ContainsFunc(s.d.up[n], func(e edge) bool { return e.guessed }) {
+		mark = " " + diagram.GuessMark
+	}
+
+	choices := []string{roleWithPort(node.Card) + mark, node.Card.Role + mark, strings.TrimSpace(mark)}
+	k := slices.IndexFunc(choices, func(text string) bool { return text != "" && x+cell.Width(text) <= width })
+	if k < 0 {
+		return
+	}
+
+	i, _ := s.Find(node.ID)
+	b := &s.Boxes[i]
+	b.Texts = append(b.Texts, diagram.Text{Point: diagram.Point{X: x, Y: b.Y}, Kind: diagram.Role, Text: choices[k]})
+	s.growTo(x+cell.Width(choices[k]), b.Y+1)
 }
 
 func leadsUp(e edge) bool { return e.upwards }

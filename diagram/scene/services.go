@@ -16,8 +16,9 @@ import (
 	"github.com/roboconf/workbench/model/services"
 )
 
-// Visitors is the ID of the node from which requests come. No service has such a name.
-const Visitors = "(visitors)"
+// Users is the ID of the node from which requests come. No service has such a name. Scripts may read it in the
+// formats DOT and Mermaid.
+const Users = "(visitors)"
 
 // MaxStates is the greatest number of states that the box of a service shows.
 const MaxStates = 5
@@ -68,22 +69,23 @@ func (k Key) Fold(translate translator) *Folded {
 
 	f := &Folded{Services: services.Of(&app), Copies: map[string][]services.Copy{}, NodeOf: map[string]string{}}
 	f.app = k.App
-	for _, s := range f.Services.Services {
-		f.addService(app.Graph, s, translate)
+	find := model.FinderOf(app.Instances)
+	for k, role := range f.Services.Roles(&app) {
+		s := f.Services.Services[k]
+		f.addService(app.Graph, s, cardOf(&app, find, s, role, translate), translate)
 	}
 
-	find := model.FinderOf(app.Instances)
 	f.addEmptyMachines(find, translate)
 	f.addEdges(app.Graph, find, translate)
-	f.addVisitors(translate)
+	f.addUsers(translate)
 
 	return f
 }
 
 // addService adds one node for all replicas of a service. Badges mark a job, an external service, a cluster and missing
 // imports.
-func (f *Folded) addService(g *model.Graph, s services.Service, translate translator) {
-	n := diagram.Node{ID: s.Name, Name: s.Name, Kind: s.Component}
+func (f *Folded) addService(g *model.Graph, s services.Service, card diagram.Card, translate translator) {
+	n := diagram.Node{ID: s.Name, Name: s.Name, Kind: s.Component, Card: card}
 	count := len(s.Copies)
 	switch {
 	case s.Job:
@@ -192,7 +194,8 @@ func (f *Folded) addEdges(g *model.Graph, find model.Finder, translate translato
 	}
 
 	for _, d := range f.Services.Guessed {
-		add(diagram.Edge{From: d.From, To: d.To, Label: edgeLabel(g, find, d, byName[d.To], translate) + guessMark})
+		label := edgeLabel(g, find, d, byName[d.To], translate) + guessMark
+		add(diagram.Edge{From: d.From, To: d.To, Label: label, Guessed: true})
 	}
 
 	for k := 0; k < len(f.Graph.Edges); k++ { // a job may need another one
@@ -236,14 +239,13 @@ func edgeLabel(
 	return cmp.Or(first, to.Component)
 }
 
-// addVisitors adds the visitors node with an edge to each entry service. It skips entries that are behind another
+// addUsers adds the node of the users, with an edge to each entry service. It skips entries that are behind another
 // entry, such as a backend with a published port. A guessed dependency does not hide an entry.
-func (f *Folded) addVisitors(translate translator) {
+func (f *Folded) addUsers(translate translator) {
 	needs := map[string][]string{}
 	behind := map[string]bool{}
 	for _, e := range f.Graph.Edges {
-		same := func(d services.Dependency) bool { return d.From == e.From && d.To == e.To }
-		if !slices.ContainsFunc(f.Services.Guessed, same) {
+		if !e.Guessed {
 			needs[e.From] = append(needs[e.From], e.To)
 		}
 	}
@@ -268,14 +270,14 @@ func (f *Folded) addVisitors(translate translator) {
 
 	for _, s := range f.Services.Services {
 		if s.Entry && !behind[s.Name] {
-			f.Graph.Edges = append(f.Graph.Edges, diagram.Edge{From: Visitors, To: s.Name})
+			f.Graph.Edges = append(f.Graph.Edges, diagram.Edge{From: Users, To: s.Name})
 		}
 	}
 
 	if len(f.Graph.Edges) > before {
 		f.Graph.Nodes = append(f.Graph.Nodes, diagram.Node{
-			ID:    Visitors,
-			Name:  translate("visitors"),
+			ID:    Users,
+			Name:  translate("users"),
 			Shape: diagram.Origin,
 		})
 	}

@@ -42,7 +42,7 @@ func TestJobsAndEmptyMachinesHaveNoBox(t *testing.T) {
 		{From: "web", To: "migrate", Label: "uses"},
 		{From: "migrate", To: "db", Label: ":5432"},
 		{From: "web", To: "db", Label: "via migrate"},
-		{From: Visitors, To: "web"},
+		{From: Users, To: "web"},
 	}
 
 	if !slices.Equal(f.Graph.Edges, want) {
@@ -60,7 +60,7 @@ func TestNamedHostsGetMarkedLines(t *testing.T) {
 		"DB":  {Image: "postgres:17", Aliases: "pg", Hosts: "pg", Ports: "5432:5432"},
 	}
 
-	want := []diagram.Edge{{From: "web", To: "db", Label: "sql (?)"}, {From: Visitors, To: "web"}}
+	want := []diagram.Edge{{From: "web", To: "db", Label: "sql (?)", Guessed: true}, {From: Users, To: "web"}}
 	if got := (Key{App: app}).Fold(i18n.Text.String).Graph.Edges; !slices.Equal(got[2:], want) {
 		t.Errorf("%+v", got)
 	}

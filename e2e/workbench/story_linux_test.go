@@ -51,7 +51,7 @@ func TestFromNothingToARollbackByKeys(t *testing.T) {
 		u.press("Enter", "added "+name)
 	}
 	u.press("Down", "web !", "F: run a second replica of web")
-	u.press("F", "┃ web ×2 ┃", "haproxy !", "worker !", "postgresql !", "rabbitmq !")
+	u.press("F", "web ×2", "△ weak point")
 
 	u.press("^O", "Search or run")
 	u.fill("app.py", "import os")

@@ -44,8 +44,7 @@ var knownServers = []struct {
 
 // KindOf recognises a server by its image, or else by the name of its component.
 func KindOf(component, image string) Kind {
-	image = path.Base(image)
-	for _, name := range []string{image[:strings.IndexAny(image+":", ":@")], component} {
+	for _, name := range []string{imageName(image), component} {
 		for _, s := range knownServers {
 			if s.name.MatchString(name) {
 				return s.kind

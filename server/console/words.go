@@ -110,7 +110,7 @@ var pageTexts = []i18n.Text{
 	"(job)",
 	"runs on",
 	"uses",
-	"visitors",
+	"users",
 	"You are logged out.",
 	"Your session has ended. Log in again.",
 	"[[page]]Zoom in",

@@ -18,6 +18,9 @@ func serviceLayouts(f *scene.Folded, app *model.Application) (layouts []api.Layo
 	}
 
 	graph := f.WithStates()
+	for i := range graph.Nodes {
+		graph.Nodes[i].Card = diagram.Card{} // the console shows the details of a service beside the diagram
+	}
 
 	members := map[string][]string{}
 	jobs := map[string]bool{}

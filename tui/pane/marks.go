@@ -5,11 +5,10 @@ import "github.com/roboconf/workbench/internal/i18n"
 // Marks is a notice that maps the names of services to remarks about them. It replaces the previous Marks.
 type Marks map[string]Mark
 
-// Mark is a remark on a service.
-// Sign is drawn in the box of the service. It is one cell wide.
+// Mark says that a service is a weak point. The diagram draws a sign in its box.
 type Mark struct {
-	Sign   string // one cell wide; drawn in the box
-	Severe bool
+	// Stale means that the files have changed since the analysis.
+	Stale bool
 	// Text is shown below the diagram while the service is selected.
 	Text i18n.Text
 }

@@ -208,6 +208,10 @@ var outlines = map[rune]outline{
 		p.polygon(0, -4.2, 4.2, 0, 0, 4.2, -4.2, 0)
 		p.polygon(0, -2.7, -2.7, 0, 0, 2.7, 2.7, 0)
 	},
+	'△': func(p *path) {
+		p.polygon(-4.4, 3.6, 0, -4.4, 4.4, 3.6)
+		p.polygon(-2.5, 2.5, 2.5, 2.5, 0, -2.1)
+	},
 	'⊘': func(p *path) {
 		p.ring(3.9, 1.1)
 		p.stroke(-2.6, 2.6, 2.6, -2.6, 1.2)

@@ -68,7 +68,7 @@ function drawBox(box, state, inner, text) {
 }
 
 function drawLabel(label, text) {
-  const words = new Map([['visitors', text('visitors')], ['runs on', text('runs on')], ['(job)', text('(job)')],
+  const words = new Map([['users', text('users')], ['runs on', text('runs on')], ['(job)', text('(job)')],
     ['(external)', text('(external)')], ['(empty machine)', text('(empty machine)')], ['uses', text('uses')]]);
   return svg('text', {class: 'picture-label', x: label.x * CELL_W, y: middleY(label.y)},
     words.get(label.text) ?? label.text);

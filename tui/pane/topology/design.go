@@ -230,7 +230,7 @@ func (p *Pane) drawButton(g *cell.Grid, t *theme.Theme) {
 
 	text := t.Translate("[+ add]")
 	r := cell.Rect{X: w - cell.Width(text) - 1, W: cell.Width(text), H: 1}
-	if p.serviceAt(r.X, 0) == nil && p.serviceAt(w-2, 0) == nil {
+	if isBlank(g, r) {
 		d.addButton = r
 		g.Put(r.X, 0, text, t.Style(theme.Link))
 	}

@@ -1,7 +1,7 @@
 package topology
 
 import (
-	"fmt"
+	"cmp"
 	"strings"
 
 	"github.com/roboconf/workbench/diagram"
@@ -42,7 +42,12 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		foot = min(len(p.dependency.steps)+1, h/3)
 	}
 
-	p.layout(w, h-1, foot)
+	legendRows := 0
+	if p.subject == subjectServices && h >= minLegendHeight {
+		legendRows = 1
+	}
+
+	p.layout(w, h-1-legendRows, foot)
 
 	pt := painter{
 		p:           p,
@@ -61,13 +66,19 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	pt.drawMessages()
 	pt.drawBoxes()
 	pt.drawNotes()
-	pt.drawRemark()
 
 	if foot > 0 {
 		p.drawExplanation(g.Sub(cell.Rect{Y: p.pictureHeight(), W: w, H: foot}), f.Theme)
 	}
 
-	p.drawFooter(g.Sub(cell.Rect{Y: h - 1, W: w, H: 1}), f)
+	p.drawFooter(g.Sub(cell.Rect{Y: p.footerRow(), W: w, H: 1}), f)
+	p.drawPrediction(g.Sub(cell.Rect{Y: p.footerRow() + 1, W: w, H: p.predictionRows}), f.Theme)
+	pt.legend.draw(g.Sub(cell.Rect{Y: h - 1, W: w, H: legendRows}), f.Theme, pt.charset)
+}
+
+// footerRow returns the row of the line below the picture.
+func (p *Pane) footerRow() int {
+	return p.h - p.predictionRows
 }
 
 // emptyMessage returns the reason why there is no picture, and how to get one.
@@ -98,6 +109,7 @@ type painter struct {
 	charset     *diagram.Charset
 	focused     bool
 	selectedBox int
+	legend      legend // the marks that have been drawn
 }
 
 // drawLines draws borders and wires.
@@ -128,7 +140,10 @@ func (pt *painter) drawLines() {
 			role = theme.Link
 		}
 
-		pt.g.Put(c.X, c.Y, pt.charset.Glyph(c, heavy), pt.t.Style(role))
+		glyph := pt.charset.Glyph(c, heavy)
+		pt.legend.hasArrows = pt.legend.hasArrows || c.Head
+		pt.legend.hasDashes = pt.legend.hasDashes || (c.Dashed && !heavy && glyph != pt.charset.Light[c.Arms])
+		pt.g.Put(c.X, c.Y, glyph, pt.t.Style(role))
 	})
 }
 
@@ -156,6 +171,10 @@ func (pt *painter) drawBox(i int, box *diagram.Box) {
 		case diagram.Kind:
 			style = pt.t.Style(theme.SynType)
 			t.Text = adaptTimesSign(pt.t, t.Text)
+			pt.legend.replicas = cmp.Or(pt.legend.replicas, t.Text)
+		case diagram.Role, diagram.Status:
+			pt.drawCardLine(box, t)
+			continue
 		case diagram.States, diagram.Alert, diagram.Sign, diagram.Bracket:
 			pt.drawBadge(i, t)
 			continue
@@ -261,7 +280,7 @@ func (p *Pane) drawFooter(g *cell.Grid, f pane.Frame) {
 		x := g.Put(0, 0, "/", f.Theme.Style(theme.Strong))
 		at := p.input.Draw(g.Sub(cell.Rect{X: x, W: w - x, H: 1}), f.Theme, "words, !not, state:started, re:^/app")
 		if f.Cursor != nil {
-			*f.Cursor = pane.Point{X: x + at, Y: p.h, Show: true}
+			*f.Cursor = pane.Point{X: x + at, Y: p.footerRow(), Show: true}
 		}
 		return
 	}
@@ -273,12 +292,12 @@ func (p *Pane) drawFooter(g *cell.Grid, f pane.Frame) {
 		return
 	}
 
-	if more := p.overflowArrows(f.Theme.Glyphs()); more != "" {
+	if more := p.overflowText(f.Theme); more != "" {
 		w -= cell.Width(more) + 1
 		g.Put(w+1, 0, more, f.Theme.Style(theme.Link))
 	}
 
-	putFacts(g.Sub(cell.Rect{W: w, H: 1}), f.Theme, p.footerFacts(f.Theme))
+	putFacts(g.Sub(cell.Rect{W: w, H: 1}), f.Theme, p.footerFacts(f.Theme, w))
 }
 
 // fact is a part of the line below the picture.
@@ -287,16 +306,27 @@ type fact struct {
 	role theme.Role
 }
 
+// factsWidth returns the width of facts, including the gap after the last one.
+func factsWidth(facts []fact) (w int) {
+	for _, part := range facts {
+		w += cell.Width(part.text) + 2
+	}
+	return w
+}
+
+// minFactWidth is the width below which a shortened fact says nothing. The name and the state are always drawn.
+const minFactWidth = 8
+
 // putFacts draws facts next to each other, as far as they fit.
 func putFacts(g *cell.Grid, t *theme.Theme, facts []fact) {
 	w, _ := g.Size()
 	x := 0
-	for _, part := range facts {
+	for i, part := range facts {
 		if x > 0 {
 			x += 2
 		}
 
-		if x >= w {
+		if x >= w || (i > 1 && w-x < min(cell.Width(part.text), minFactWidth)) {
 			return
 		}
 
@@ -304,10 +334,11 @@ func putFacts(g *cell.Grid, t *theme.Theme, facts []fact) {
 	}
 }
 
-// footerFacts returns the facts about the selected box, or a hint about the keys if no box is selected.
-func (p *Pane) footerFacts(t *theme.Theme) []fact {
+// footerFacts returns the facts about the selected box, or a hint about the keys if no box is selected. width is
+// the room for them.
+func (p *Pane) footerFacts(t *theme.Theme, width int) []fact {
 	if p.subject == subjectServices {
-		return p.serviceFacts(t)
+		return p.serviceFacts(t, width)
 	}
 
 	if p.selectedID == "" {
@@ -399,15 +430,15 @@ func (p *Pane) neighbourNames(id string, ends func(diagram.Edge) (here, there st
 		here, there := ends(e)
 		if here == id && there != id && !seen[there] {
 			seen[there] = true
-			if there == scene.Visitors {
-				there = p.theme.TranslatePlain("visitors")
+			if there == scene.Users {
+				there = p.theme.TranslatePlain("users")
 			}
 			out = append(out, there)
 		}
 	}
 
 	if more := len(out) - limit; more > 0 {
-		out = append(out[:limit], fmt.Sprintf("%d more", more))
+		out = append(out[:limit], p.theme.TranslatePlain(i18n.Textf("%d more", more)))
 	}
 
 	return strings.Join(out, ", ")
@@ -433,4 +464,15 @@ func (p *Pane) stateWord(id string) i18n.Text {
 		return ""
 	}
 	return explain.Word(s)
+}
+
+// isBlank reports whether nothing has been drawn in a part of a row.
+func isBlank(g *cell.Grid, r cell.Rect) bool {
+	for x := r.X; x < r.X+r.W; x++ {
+		if text, _ := g.At(x, r.Y); strings.TrimSpace(text) != "" {
+			return false
+		}
+	}
+
+	return true
 }

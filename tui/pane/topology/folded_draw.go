@@ -32,13 +32,17 @@ func (p *Pane) foldedGraph() diagram.Graph {
 
 	for i := range g.Nodes {
 		n := &g.Nodes[i]
-		for _, b := range []diagram.Badge{
-			{Kind: diagram.Tag, Text: strings.Join(tags[n.ID], ", ")}, {Kind: diagram.Sign, Text: p.marks[n.ID].Sign},
-		} {
-			if b.Text != "" {
-				n.Badges = append(slices.Clip(n.Badges), b)
-			}
+		n.Badges = slices.Clip(n.Badges)
+		if len(tags[n.ID]) > 0 {
+			n.Badges = append(n.Badges, diagram.Badge{Kind: diagram.Tag, Text: strings.Join(tags[n.ID], ", ")})
 		}
+
+		sign := diagram.Badge{Kind: diagram.Sign, Text: " "} // keeps the room, so that a new mark moves nothing
+		if _, isWeak := p.marks[n.ID]; isWeak {
+			sign.Text = weakSign
+		}
+
+		n.Badges = append(n.Badges, sign)
 	}
 
 	return g
@@ -52,47 +56,66 @@ func adaptTimesSign(t *theme.Theme, text string) string {
 	return text
 }
 
-func markRole(m pane.Mark) theme.Role {
-	if m.Severe {
-		return theme.Severe
-	}
-	return theme.Warning
-}
-
 // isUnrelatedWire reports whether a cell shows a wire that has nothing to do with the selected service.
 func (pt *painter) isUnrelatedWire(c diagram.Cell) bool {
 	return pt.p.subject == subjectServices && pt.p.dependency == nil && !c.Head &&
 		!slices.ContainsFunc(pt.p.pic.Wires[c.Wire].Ends, func(e diagram.End) bool { return e.Box == pt.selectedBox })
 }
 
-// drawNotes draws the "visitors" note, which stands for the clients of the application, and the labels of wires.
+// isVisible reports whether a cell of the picture is in the window.
+func (pt *painter) isVisible(at diagram.Point) bool {
+	w, h := pt.g.Size()
+	return cell.Rect{X: pt.p.scroll.X, Y: pt.p.scroll.Y, W: w, H: h}.Contains(at.X, at.Y)
+}
+
+// drawNotes draws the "users" note, which stands for the clients of the application, and the labels of wires.
 func (pt *painter) drawNotes() {
 	for _, n := range pt.p.pic.Notes {
 		role := theme.Muted
 		if pt.p.highlightedCells[n.End] {
 			role = theme.Link
 		}
+
+		if pt.isVisible(n.Point) && strings.Contains(n.Text, diagram.GuessMark) {
+			pt.legend.hasGuesses = true
+		}
+
 		pt.putText(n.Point, n.Text, pt.t.Style(role))
 	}
 }
 
-// remarkLines returns the text of the selected service's mark, wrapped for the free rows below the picture. It returns
-// nil if the text does not fit.
-func (p *Pane) remarkLines(t *theme.Theme) []string {
-	if mark := p.marks[p.nodeID(p.selectedID)]; mark.Text != "" && p.subject == subjectServices {
-		if lines := cell.Wrap(t.Translate(mark.Text), p.w); len(lines) <= p.pictureHeight()+p.scroll.Y-p.pic.H {
-			return lines
+// drawCardLine draws the role or the status of a service. While the service runs, its state takes the place of the
+// status. In a box without a line for the status, any state but a healthy one takes the place of the role.
+func (pt *painter) drawCardLine(box *diagram.Box, t diagram.Text) {
+	pt.legend.hasGuesses = pt.legend.hasGuesses || strings.HasSuffix(t.Text, diagram.GuessMark)
+
+	states := pt.p.replicaStatuses(box.ID)
+	groups := groupByState(states)
+	hasStatusLine := slices.ContainsFunc(box.Texts, func(t diagram.Text) bool { return t.Kind == diagram.Status })
+	if len(groups) == 0 || (t.Kind == diagram.Role && (hasStatusLine || groups[0].urgency == 0)) {
+		role := theme.Muted
+		if t.Kind == diagram.Role && !box.Bare {
+			role = theme.Text
+		}
+
+		pt.putText(t.Point, t.Text, pt.t.Style(role))
+		return
+	}
+
+	room := box.X + box.W - 1 - t.X
+	if box.Bare {
+		room = pt.p.w + pt.p.scroll.X - t.X
+	}
+
+	style := pane.InstanceStyle(pt.t, *groups[0].first)
+	text := style.Word
+	if len(states) > 1 {
+		if counted := fmt.Sprintf("%d/%d %s", groups[0].count, len(states), text); cell.Width(counted) <= room {
+			text = counted
 		}
 	}
-	return nil
-}
 
-func (pt *painter) drawRemark() {
-	lines := pt.p.remarkLines(pt.t)
-	for k, line := range lines {
-		pt.g.Put(0, pt.p.pictureHeight()-len(lines)+k, line,
-			pt.t.Style(markRole(pt.p.marks[pt.p.nodeID(pt.p.selectedID)])))
-	}
+	pt.putText(t.Point, cell.Cut(text, room, pt.t.Glyphs().Ellipsis), pt.t.Style(style.Role))
 }
 
 // drawBadge draws a text that only the box of a service has, such as its state glyphs.
@@ -106,14 +129,23 @@ func (pt *painter) drawBadge(box int, t diagram.Text) {
 			style := pane.StateStyle{Glyph: "+", Role: theme.Muted} // exists in the files, not in the run
 			if k < len(shown) {
 				style = pane.InstanceStyle(pt.t, shown[k])
+			} else {
+				style.Word = pt.t.Translate("not applied yet")
 			}
+
+			pt.legend.addState(style)
 			pt.putText(diagram.Point{X: t.X + k, Y: t.Y}, style.Glyph, pt.t.Style(style.Role))
 		}
 		return
 	case t.Kind == diagram.Alert:
 		role = theme.Severe
+		pt.legend.missing = cmp.Or(pt.legend.missing, t.Text)
+	case t.Kind == diagram.Sign && t.Text != weakSign:
+		return
 	case t.Kind == diagram.Sign:
 		role = markRole(pt.p.marks[id])
+		t.Text = weakSignOf(pt.t)
+		pt.legend.hasWeakPoints = true
 	case box == pt.selectedBox:
 		role = theme.BorderFocused
 	}
@@ -168,8 +200,9 @@ func sampleStatuses(list []manager.Status, n int) (shown []manager.Status) {
 	return shown
 }
 
-// serviceFacts returns the facts for the line below the services. Problems of the selected service come first.
-func (p *Pane) serviceFacts(t *theme.Theme) []fact {
+// serviceFacts returns the facts for the line below the services. The real state of the selected service comes
+// first. A prediction follows if it has no rows of its own, and if enough of the width is left.
+func (p *Pane) serviceFacts(t *theme.Theme, width int) []fact {
 	id := p.nodeID(p.selectedID)
 	if id == "" {
 		n := len(p.services.Services)
@@ -178,14 +211,9 @@ func (p *Pane) serviceFacts(t *theme.Theme) []fact {
 	}
 
 	out := []fact{{id, theme.Strong}}
-	mark := p.marks[id]
 	states := p.replicaStatuses(id)
 
-	if p.remarkLines(t) != nil {
-		mark = pane.Mark{}
-	}
-
-	if shares := groupByState(states); len(shares) > 0 && (shares[0].urgency > 0 || mark.Text == "") {
+	if shares := groupByState(states); len(shares) > 0 {
 		for _, s := range shares {
 			style := pane.InstanceStyle(t, *s.first)
 			if len(states) > 1 {
@@ -203,8 +231,10 @@ func (p *Pane) serviceFacts(t *theme.Theme) []fact {
 		out = append(out, fact{t.Translate(missing), theme.Severe})
 	}
 
-	if mark.Text != "" {
-		out = append(out, fact{t.Translate(mark.Text), markRole(mark)})
+	if text := p.predictionText(t); text != "" && p.predictionLines(t) == nil {
+		if width-factsWidth(out) >= min(cell.Width(text), minPredictionWidth) {
+			out = append(out, fact{text, markRole(p.marks[id])})
+		}
 	}
 
 	return append(out, p.relationFacts(t, id)...)

@@ -41,7 +41,7 @@ func (d *driver) expect(texts ...string) {
 
 func TestAServiceUnfolds(t *testing.T) {
 	d := foldedRun(t)
-	d.expect("visitors", "tomcat ×2 ●◇", ":3306", "◇ unresolved ×1", "-app1")
+	d.expect("users", "tomcat ×2 ●◇", ":3306", "◇ unresolved ×1", "1/2 unresolved", "-guestbook")
 	d.keys("enter")
 	d.expect("app1", "app2", "guestbook", "-front")
 	d.send(pane.Selected{Instance: "/back"})
@@ -93,8 +93,8 @@ func TestAMarkMovesNothing(t *testing.T) {
 	d.screen()
 
 	before := d.p.pic.Boxes[d.p.selectedBox()].Rect
-	d.send(pane.Marks{"tomcat": {Sign: "!", Text: "it may break"}})
-	d.expect("●◇ !", "it may break")
+	d.send(pane.Marks{"tomcat": {Text: "it may break"}})
+	d.expect("●◇ ", " △ ┃", "△ it may break", "△ weak point")
 	if d.p.pic.Boxes[d.p.selectedBox()].Rect != before {
 		t.Error("the box has changed")
 	}

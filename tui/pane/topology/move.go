@@ -58,6 +58,16 @@ func (p *Pane) moveSelection(side diagram.Side) []pane.Intent {
 	}
 
 	next := p.pic.Next(i, side)
+	if next < 0 && p.subject == subjectServices && p.pic.Flow == diagram.Right && p.pic.H <= p.pictureHeight() {
+		// Down and Up follow the arrows, as they do when a narrow pane draws the same services from top to bottom.
+		switch side {
+		case diagram.South:
+			next = p.pic.Next(i, diagram.East)
+		case diagram.North:
+			next = p.pic.Next(i, diagram.West)
+		}
+	}
+
 	if next < 0 {
 		p.pan(side, 2) // there is no box in this direction, so scroll instead
 		return nil

@@ -62,6 +62,7 @@ type Pane struct {
 
 	w, h            int           // size of the window in the last frame, without the line below
 	explanationRows int           // the number of rows that the explanation of the dependency needs
+	predictionRows  int           // the spare rows that are kept for the prediction about the selected service
 	scroll          diagram.Point // the top left cell of the picture in the window
 	drag            *diagram.Point
 }
@@ -238,7 +239,7 @@ func (p *Pane) looksSame(g diagram.Graph) bool {
 			return a.ID == b.ID && a.Parent == b.Parent && a.Name == b.Name &&
 				a.Kind == b.Kind && a.Machine == b.Machine &&
 				a.Tag == b.Tag && a.Mark == b.Mark && a.Summary == b.Summary && slices.Equal(a.Lines, b.Lines) &&
-				a.Shape == b.Shape && slices.Equal(a.Badges, b.Badges)
+				a.Shape == b.Shape && a.Card == b.Card && slices.Equal(a.Badges, b.Badges)
 		})
 }
 
@@ -308,7 +309,7 @@ func (p *Pane) visibleGraph() diagram.Graph {
 }
 
 // pictureHeight returns the number of visible rows of the picture.
-func (p *Pane) pictureHeight() int { return p.h - p.explanationRows }
+func (p *Pane) pictureHeight() int { return p.h - p.explanationRows - p.predictionRows }
 
 // layout computes the picture for a window, and keeps the selected box at its position in the window.
 func (p *Pane) layout(w, h, foot int) {
@@ -330,7 +331,9 @@ func (p *Pane) layout(w, h, foot int) {
 
 	if p.subject == subjectServices {
 		p.pic = overview.Layout(p.visibleGraph(), w, h-foot)
+		p.predictionRows = max(0, min(h-foot-p.pic.H, rowsForPrediction(w)))
 	} else {
+		p.predictionRows = 0
 		p.pic = diagram.Layout(p.visibleGraph(), diagram.Options{Width: w, Height: h, Zoom: p.zoom}, p.pic)
 	}
 

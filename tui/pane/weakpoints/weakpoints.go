@@ -215,13 +215,9 @@ func (s State) Marks() pane.Marks {
 
 		for _, service := range l.Services {
 			if s.Stale {
-				marks[service] = pane.Mark{Sign: "?", Text: Simulating}
+				marks[service] = pane.Mark{Stale: true, Text: Simulating}
 			} else {
-				marks[service] = pane.Mark{
-					Sign:   "!",
-					Severe: marks[service].Severe || l.Severe(),
-					Text:   s.markText(service),
-				}
+				marks[service] = pane.Mark{Text: s.markText(service)}
 			}
 		}
 	}

@@ -1,0 +1,104 @@
+package tui_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// design is a service of an application that a test writes.
+type design struct {
+	component      string
+	port, replicas int
+	needs          string // components, separated by spaces
+}
+
+var eightServices = []design{
+	{"Nginx", 80, 1, "Orders Accounts"},
+	{"Orders", 8000, 2, "Accounts PostgreSQL RabbitMQ Redis"},
+	{"Accounts", 8001, 2, "PostgreSQL"},
+	{"Worker", 0, 1, "PostgreSQL RabbitMQ"},
+	{"Mailer", 0, 1, "RabbitMQ"},
+	{"RabbitMQ", 5672, 1, ""},
+	{"Redis", 6379, 1, ""},
+	{"PostgreSQL", 5432, 1, ""},
+}
+
+var twentyFiveServices = []design{
+	{"HAProxy", 80, 1, "Storefront Admin MobileApi"},
+	{"Storefront", 3000, 3, "Catalog Cart Checkout Accounts"},
+	{"Admin", 3001, 1, "Catalog Orders"},
+	{"MobileApi", 3002, 2, "Catalog Cart Checkout Accounts"},
+	{"Catalog", 8001, 2, "CatalogDb Elasticsearch"},
+	{"Cart", 8002, 2, "Redis"},
+	{"Checkout", 8003, 2, "Payments Orders Shipping"},
+	{"Accounts", 8004, 2, "AccountsDb Memcached"},
+	{"Orders", 8005, 2, "OrdersDb Kafka"},
+	{"Payments", 8006, 2, "PaymentsDb Kafka"},
+	{"Shipping", 8007, 1, "Kafka"},
+	{"Indexer", 0, 1, "CatalogDb Elasticsearch"},
+	{"Mailer", 0, 1, "Kafka"},
+	{"Invoicer", 0, 2, "Kafka OrdersDb"},
+	{"Analytics", 0, 1, "Kafka ClickHouse"},
+	{"Reports", 0, 1, "ClickHouse"},
+	{"CatalogDb", 5432, 1, ""},
+	{"AccountsDb", 5432, 1, ""},
+	{"OrdersDb", 5432, 1, ""},
+	{"PaymentsDb", 5432, 1, ""},
+	{"ClickHouse", 9000, 1, ""},
+	{"Elasticsearch", 9200, 1, ""},
+	{"Redis", 6379, 1, ""},
+	{"Memcached", 11211, 1, ""},
+	{"Kafka", 9092, 1, ""},
+}
+
+// sitAtThree starts the program with a balancer, a web service and a database.
+func sitAtThree(t testing.TB, w, h int) *driver {
+	t.Helper()
+	return sit(t, "lamp", w, h)
+}
+
+// sitAtEight starts the program with a gateway, two APIs, two workers, a queue, a cache and a database.
+func sitAtEight(t testing.TB, w, h int) *driver {
+	t.Helper()
+	return sitAtDesign(t, w, h, eightServices)
+}
+
+// sitAtTwentyFive starts the program with a shop of 25 services in five tiers.
+func sitAtTwentyFive(t testing.TB, w, h int) *driver {
+	t.Helper()
+	return sitAtDesign(t, w, h, twentyFiveServices)
+}
+
+// sitAtDesign starts the program with services that each have machines of their own.
+func sitAtDesign(t testing.TB, w, h int, all []design) *driver {
+	t.Helper()
+
+	graph := "VM {\n\tinstaller: target;\n\tchildren: program;\n}\n\nfacet program {\n}\n"
+	instances := ""
+	for _, s := range all {
+		graph += fmt.Sprintf("\n%s {\n\tinstaller: logger;\n\tfacets: program;\n", s.component)
+		if s.port != 0 {
+			graph += fmt.Sprintf("\texports: ip, port = %d;\n", s.port)
+		}
+
+		for need := range strings.FieldsSeq(s.needs) {
+			graph += fmt.Sprintf("\timports: %s.*;\n", need)
+		}
+
+		count := ""
+		if s.replicas > 1 {
+			count = fmt.Sprintf("\tcount: %d;\n", s.replicas)
+		}
+
+		graph += "}\n"
+		instances += fmt.Sprintf("instance of VM {\n\tname: %s;\n%s\n\tinstance of %s {\n\t\tname: %[1]s;\n\t}\n}\n\n",
+			strings.ToLower(s.component), count, s.component)
+	}
+
+	p := sit(t, "hello", w, h)
+	p.write(mainGraph, graph)
+	p.write("instances/model.instances", instances)
+
+	return sitAt(t, p.dir, w, h)
+}

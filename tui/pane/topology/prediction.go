@@ -1,0 +1,69 @@
+package topology
+
+import (
+	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/theme"
+)
+
+// weakSign marks a service that is a weak point. It differs from the signs of states and errors, because it is about
+// what could happen.
+const weakSign = "△"
+
+// minPredictionWidth is the width below which a shortened prediction says too little to be shown.
+const minPredictionWidth = 36
+
+// weakSignOf returns the mark of a weak point in the characters of a theme.
+func weakSignOf(t *theme.Theme) string {
+	if t.Glyphs().H == "-" {
+		return "&"
+	}
+
+	return weakSign
+}
+
+// markRole returns the colour of a weak point and its prediction. It is never that of a real problem.
+func markRole(m pane.Mark) theme.Role {
+	if m.Stale {
+		return theme.Muted
+	}
+
+	return theme.Hint
+}
+
+// rowsForPrediction returns the number of rows that a usual prediction needs in a pane of some width.
+func rowsForPrediction(width int) int {
+	const usualLength, maxRows = 110, 3
+	return min((usualLength+width-1)/width, maxRows)
+}
+
+// predictionText returns the prediction about the selected service after its mark, or "" if there is none.
+func (p *Pane) predictionText(t *theme.Theme) string {
+	mark := p.marks[p.nodeID(p.selectedID)]
+	if mark.Text == "" || p.subject != subjectServices {
+		return ""
+	}
+
+	return weakSignOf(t) + " " + t.Translate(mark.Text)
+}
+
+// predictionLines returns the prediction about the selected service, wrapped for the rows that are kept for it. It
+// returns nil if there is none, or if it does not fit.
+func (p *Pane) predictionLines(t *theme.Theme) []string {
+	text := p.predictionText(t)
+	if text == "" {
+		return nil
+	}
+
+	if lines := cell.Wrap(text, p.w); len(lines) <= p.predictionRows {
+		return lines
+	}
+
+	return nil
+}
+
+func (p *Pane) drawPrediction(g *cell.Grid, t *theme.Theme) {
+	for y, line := range p.predictionLines(t) {
+		g.Put(0, y, line, t.Style(markRole(p.marks[p.nodeID(p.selectedID)])))
+	}
+}
