@@ -32,7 +32,7 @@ func shop(apps int) Graph {
 		add(vm+"/tomcat", vm, "tomcat", "Tomcat", false, "gives Tomcat.ip, port = 8080")
 		add(vm+"/tomcat/book", vm+"/tomcat", "guestbook", "GuestBook", false, "needs MySQL")
 		g.Edges = append(g.Edges, Edge{
-			"/front/balancer", vm + "/tomcat", "Tomcat", false,
+			From: "/front/balancer", To: vm + "/tomcat", Label: "Tomcat",
 		}, Edge{From: vm + "/tomcat/book", To: "/back/mysql", Label: "MySQL"})
 	}
 
