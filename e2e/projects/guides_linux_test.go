@@ -52,13 +52,17 @@ func (p *project) shell() *manualtest.Shell {
 	p.t.Cleanup(chat.Close)
 
 	shell := &manualtest.Shell{
-		// Pages show what status prints in a terminal. In a pipe, that takes a flag.
-		Actual:  map[string]string{"roboconf status": "roboconf status --services"},
+		// Pages show what a terminal gets. In a pipe, status needs a flag for that, and logs has a longer prefix.
+		Actual:  map[string]string{"roboconf status": "roboconf status --services", "web | [": "… /web…/web… run | ["},
 		Answers: map[string]string{"the value": "sesame", "the URL of the webhook": chat.URL},
 	}
 
-	for _, after := range []string{", from", " locally", " (local)", " (prod)", " v"} {
-		shell.Actual["notes"+after] = filepath.Base(p.dir) + after
+	// The name of the example is also that of its table, so it is only replaced in these phrases.
+	for _, phrase := range []string{
+		"notes, from", "notes locally", "notes (local)", "notes (prod)", "notes v", "notes is not", "notes keeps",
+		"notes are running", "removed notes.", "notes-postgresql",
+	} {
+		shell.Actual[phrase] = strings.Replace(phrase, "notes", filepath.Base(p.dir), 1)
 	}
 
 	shell.After = func(command, output string) {

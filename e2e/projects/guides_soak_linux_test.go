@@ -31,6 +31,7 @@ func TestGuidesInAnEmptyFolder(t *testing.T) {
 			p := newEmptyProject(t, "shop")
 			shell := p.shell()
 			shell.Actual["8000:80"] = fmt.Sprint(p.port, ":80")
+			shell.Actual["website"] = filepath.Base(p.dir)
 			t.Cleanup(func() {
 				created, _ := filepath.Glob(filepath.Join(p.dir, "*", "descriptor")) // the pattern is valid
 				for _, descriptor := range created {

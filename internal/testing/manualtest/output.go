@@ -18,6 +18,7 @@ var varyingValues = []string{
 	`\b(?:10|172|192)(?:\.\d+){3}\b`,                    // the address of a container
 	`\b:\d{4,5}\b`,                                      // a port
 	`\b(?:\d+(?:[.,]\d+)?(?:ms|s|m|h|d))+\b`,            // a duration
+	`\b\d+\.\d+ s\b`,                                    // the duration of a save
 	`\b[0-9a-f]{7,}\b`,                                  // an ID
 }
 
