@@ -65,7 +65,7 @@ func BenchmarkHosts(b *testing.B) {
 	}
 }
 
-// bigAgent is a program that waits, of the size of the real agent.
+// bigAgent is a program that waits, and is nearly as large as the real agent.
 func bigAgent(b *testing.B) string {
 	path := filepath.Join(b.TempDir(), "agent")
 
