@@ -14,10 +14,11 @@ import (
 )
 
 func main() {
-	rounds := flag.Int("rounds", 10, "how often each program is started, in turn")
+	rounds := flag.Int("rounds", 10, "how many turns each program gets")
+	base := flag.String("base", "", "an earlier build of the workbench to compare with")
 
 	flag.Usage = func() {
-		fmt.Fprintln(flag.CommandLine.Output(), "contest [-rounds N] WORKBENCH LAZYGIT MICRO COMPOSE\n"+
+		fmt.Fprintln(flag.CommandLine.Output(), "contest [-rounds N] [-base WORKBENCH] WORKBENCH LAZYGIT MICRO COMPOSE\n"+
 			"The programs are given as files; make contest builds them.")
 		flag.PrintDefaults()
 	}
@@ -31,27 +32,20 @@ func main() {
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	if err := runContest(ctx, *rounds, flag.Args()); err != nil {
+
+	p := programs{workbench: flag.Arg(0), lazygit: flag.Arg(1), micro: flag.Arg(2), compose: flag.Arg(3), base: *base}
+	if err := runContest(ctx, *rounds, p); err != nil {
 		fmt.Fprintln(os.Stderr, "contest:", err)
 		os.Exit(1)
 	}
 }
 
 // runContest measures the programs and prints the result tables. The programs take turns, so that other load on the
-// host affects all of them. It replaces the paths in files with absolute paths.
-func runContest(ctx context.Context, rounds int, files []string) error {
-	for i, file := range files {
-		absolute, err := filepath.Abs(file) // The programs run in another folder.
-		if err != nil {
-			return fmt.Errorf("find %s: %w", file, err)
-		}
-		files[i] = absolute
+// host affects all of them.
+func runContest(ctx context.Context, rounds int, p programs) error {
+	if err := p.makeAbsolute(); err != nil {
+		return err
 	}
-
-	workbench := files[0]
-	lazygit := files[1]
-	micro := files[2]
-	compose := files[3]
 
 	dir, err := os.MkdirTemp("", "contest")
 	if err != nil {
@@ -59,36 +53,70 @@ func runContest(ctx context.Context, rounds int, files []string) error {
 	}
 	defer os.RemoveAll(dir)
 
-	list, err := prepareContestants(ctx, dir, workbench, lazygit, micro)
+	browsing, err := prepareBrowsing(ctx, dir, p)
 	if err != nil {
 		return err
 	}
 
-	samples := make([]measurements, len(list))
-	for round := range rounds {
-		for i, c := range list {
-			fmt.Fprintf(os.Stderr, "\rround %d of %d: %-10s", round+1, rounds, c.name)
-			if err := c.measureSession(ctx, &samples[i]); err != nil {
-				return fmt.Errorf("watch %s: %w", c.name, err)
-			}
-		}
+	editing, err := prepareEditing(ctx, dir, p)
+	if err != nil {
+		return err
 	}
 
-	fmt.Fprintln(os.Stderr)
-	fmt.Print(formatTable(list, samples))
+	for _, t := range []task{browsing, editing} {
+		samples, err := t.measure(ctx, rounds)
+		if err != nil {
+			return err
+		}
+		fmt.Printf("%s\n\n%s\n", t.title, formatTable(t.contestants, samples))
+	}
 
-	checkers, err := prepareCheckCommands(dir, workbench, compose)
+	checkers, err := prepareCheckCommands(dir, p.workbench, p.compose)
 	if err != nil {
 		return fmt.Errorf("write what is checked: %w", err)
 	}
 
-	for _, commands := range [][]command{versionCommands(workbench, lazygit, micro), checkers} {
+	for _, commands := range [][]command{versionCommands(p.workbench, p.lazygit, p.micro), checkers} {
 		text, err := compareCommands(ctx, dir, 2*rounds, commands)
 		if err != nil {
 			return err
 		}
-		fmt.Print("\n", text)
+		fmt.Println(text)
 	}
 
 	return nil
+}
+
+// makeAbsolute replaces the paths of the programs with absolute paths, because the programs run in another folder.
+func (p *programs) makeAbsolute() error {
+	for _, file := range []*string{&p.workbench, &p.lazygit, &p.micro, &p.compose, &p.base} {
+		if *file == "" {
+			continue
+		}
+
+		absolute, err := filepath.Abs(*file)
+		if err != nil {
+			return fmt.Errorf("find %s: %w", *file, err)
+		}
+		*file = absolute
+	}
+
+	return nil
+}
+
+// measure runs the programs of the task in turn, and returns the samples of each one.
+func (t task) measure(ctx context.Context, rounds int) ([]measurements, error) {
+	defer fmt.Fprintln(os.Stderr)
+
+	samples := make([]measurements, len(t.contestants))
+	for round := range rounds {
+		for i, c := range t.contestants {
+			fmt.Fprintf(os.Stderr, "\r%s, round %d of %d: %-10s", t.title, round+1, rounds, c.name)
+			if err := c.measureRound(ctx, &samples[i]); err != nil {
+				return nil, fmt.Errorf("watch %s: %w", c.name, err)
+			}
+		}
+	}
+
+	return samples, nil
 }

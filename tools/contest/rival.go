@@ -11,20 +11,33 @@ import (
 	"strings"
 )
 
+// programs are the files of the programs that are compared.
+type programs struct {
+	workbench, lazygit, micro, compose string
+	// base is an earlier build of the workbench, or "".
+	base string
+}
+
 // contestant is an interactive program to measure, with the keys that are typed into it.
 type contestant struct {
 	name       string
 	executable string
 	args       []string
-	// home is the program's own folder for settings.
-	home string
-	dir  string // the working directory
+	dir        string // the working directory
 	// readyText is a text that appears in the first useful frame.
 	readyText string
 	// setupKeys are typed once, before the reaction to keys is measured.
-	setupKeys string
+	setupKeys []string
+	// setupText is a text that is on the screen after setupKeys, if they have worked.
+	setupText string
 	// keys are typed in rotation. Each of them changes the screen.
 	keys []string
+}
+
+// task is a kind of work, with the programs that do it. The first one is the workbench.
+type task struct {
+	title       string
+	contestants []contestant
 }
 
 // minGraphLines is the minimum length of the file that both editors open. commitCount is the length of the history that
@@ -34,67 +47,106 @@ const (
 	commitCount   = 200
 )
 
-// prepareContestants creates the files that the programs open and their home folders, and returns the programs.
-func prepareContestants(ctx context.Context, dir, workbench, lazygit, micro string) ([]contestant, error) {
-	project := filepath.Join(dir, "project")
+// These constants are the bytes that a terminal sends for a key.
+const (
+	upKey        = "\x1b[A"
+	downKey      = "\x1b[B"
+	endKey       = "\x1b[F"
+	backspaceKey = "\x7f"
+	leaderKey    = "\x0b" // Ctrl-K
+)
+
+// prepareBrowsing creates the sample lamp and a Git repository. It returns the task of opening them and moving the
+// selection.
+func prepareBrowsing(ctx context.Context, dir string, p programs) (task, error) {
+	if err := runCommand(ctx, dir, p.workbench, "new", "lamp", "--from", "lamp"); err != nil {
+		return task{}, err
+	}
+
 	repository := filepath.Join(dir, "repository")
-
-	if err := runCommand(ctx, dir, workbench, "new", "project"); err != nil {
-		return nil, err
-	}
-
-	graph, err := writeLongGraph(project)
-	if err != nil {
-		return nil, err
-	}
-
 	if err := createRepository(ctx, repository); err != nil {
-		return nil, err
-	}
-
-	const endKey = "\x1b[F"
-	typing := []string{"x", "\x7f"} // These keys add a letter to a comment, then delete it.
-	list := []contestant{
-		{
-			name:       "workbench",
-			executable: workbench,
-			args:       []string{project},
-			readyText:  "first of many",
-			setupKeys:  endKey,
-			keys:       typing,
-		},
-		{
-			name:       "lazygit",
-			executable: lazygit,
-			args:       []string{"--use-config-dir", filepath.Join(dir, "lazygit"), "--path", repository},
-			readyText:  "change 199",
-			keys:       []string{"4j", "k", "j"},
-		},
-		{
-			name:       "micro",
-			executable: micro,
-			args:       []string{graph},
-			readyText:  "first of many",
-			setupKeys:  endKey,
-			keys:       typing,
-		},
-	}
-
-	for i := range list {
-		list[i].home = filepath.Join(dir, list[i].name)
-		list[i].dir = dir
-		if err := os.MkdirAll(list[i].home, 0o755); err != nil {
-			return nil, fmt.Errorf("make a home for %s: %w", list[i].name, err)
-		}
+		return task{}, err
 	}
 
 	// These settings disable lazygit's dialogs and network access.
-	lazygitConfig := []byte("disableStartupPopups: true\nupdate:\n  method: never\ngit:\n  autoFetch: false\n")
-	if err := os.WriteFile(filepath.Join(dir, "lazygit", "config.yml"), lazygitConfig, 0o600); err != nil {
-		return nil, fmt.Errorf("set lazygit up: %w", err)
+	settings := filepath.Join(dir, "lazygit.yml")
+	config := []byte("disableStartupPopups: true\nupdate:\n  method: never\ngit:\n  autoFetch: false\n")
+	if err := os.WriteFile(settings, config, 0o600); err != nil {
+		return task{}, fmt.Errorf("set lazygit up: %w", err)
 	}
 
-	return list, nil
+	list := p.workbenches(contestant{
+		args:      []string{"lamp"},
+		dir:       dir,
+		readyText: "3306",                            // the port of the database, which only the diagram shows
+		setupKeys: []string{leaderKey, "t", downKey}, // go to the diagram, and select a box
+		keys:      []string{downKey, upKey},
+	})
+
+	lazygit := contestant{
+		name:       "lazygit",
+		executable: p.lazygit,
+		args:       []string{"--use-config-file", settings, "--path", repository},
+		dir:        dir,
+		readyText:  "change 199",
+		keys:       []string{"4j", "k", "j"},
+	}
+
+	return task{"Moving the selection", append(list, lazygit)}, nil
+}
+
+// prepareEditing creates an application with a long graph. It returns the task of opening it, and of adding a letter to
+// a comment and deleting it.
+func prepareEditing(ctx context.Context, dir string, p programs) (task, error) {
+	const application = "longgraph"
+	if err := runCommand(ctx, dir, p.workbench, "new", application); err != nil {
+		return task{}, err
+	}
+
+	graph, err := writeLongGraph(filepath.Join(dir, application))
+	if err != nil {
+		return task{}, err
+	}
+
+	const editedComment = "first of many lines.Z"
+	typing := []string{"x", backspaceKey}
+
+	list := p.workbenches(contestant{
+		args:      []string{application},
+		dir:       dir,
+		readyText: application,
+		setupKeys: []string{leaderKey, "e", endKey, "Z"}, // go to the editor, and type there
+		setupText: editedComment,
+		keys:      typing,
+	})
+
+	micro := contestant{
+		name:       "micro",
+		executable: p.micro,
+		args:       []string{graph},
+		dir:        dir,
+		readyText:  "first of many",
+		setupKeys:  []string{endKey, "Z"},
+		setupText:  editedComment,
+		keys:       typing,
+	}
+
+	return task{"Typing", append(list, micro)}, nil
+}
+
+// workbenches returns c as a contestant for the workbench, and another one for the base if there is one.
+func (p programs) workbenches(c contestant) []contestant {
+	c.name = "workbench"
+	c.executable = p.workbench
+	if p.base == "" {
+		return []contestant{c}
+	}
+
+	base := c
+	base.name = "base"
+	base.executable = p.base
+
+	return []contestant{c, base}
 }
 
 // writeLongGraph adds machine types to the graph of a project until it has minGraphLines lines, and writes an instance

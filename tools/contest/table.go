@@ -25,24 +25,24 @@ func formatTable(list []contestant, samples []measurements) string {
 		show  string
 	}{
 		{
-			"first useful frame, median",
+			"first screen, median",
 			func(f measurements) float64 { return milliseconds(quantile(f.firstFrame, 0.5)) },
 			"%.0f ms",
 		},
-		{"a key, median", func(f measurements) float64 { return milliseconds(quantile(f.keyLatency, 0.5)) }, "%.1f ms"},
+		{"keystroke, median", func(f measurements) float64 { return milliseconds(quantile(f.keyLatency, 0.5)) }, "%.1f ms"},
 		{
-			"a key, 95 of 100",
+			"keystroke, 95th percentile",
 			func(f measurements) float64 { return milliseconds(quantile(f.keyLatency, 0.95)) },
 			"%.1f ms",
 		},
 		{"memory", func(f measurements) float64 { return quantile(f.memory, 0.5) }, "%.0f MiB"},
 		{
-			"memory without pages of files",
+			"anonymous memory",
 			func(f measurements) float64 { return quantile(f.anonymousMemory, 0.5) },
 			"%.0f MiB",
 		},
-		{"processor when idle", func(f measurements) float64 { return 100 * quantile(f.idleCPU, 0.5) }, "%.1f %%"},
-		{"bytes a second when idle", func(f measurements) float64 { return quantile(f.idleOutput, 0.5) }, "%.0f"},
+		{"CPU when idle", func(f measurements) float64 { return 100 * quantile(f.idleCPU, 0.5) }, "%.1f %%"},
+		{"bytes per second when idle", func(f measurements) float64 { return quantile(f.idleOutput, 0.5) }, "%.0f"},
 	}
 
 	var b strings.Builder

@@ -20,13 +20,13 @@ func TestTable(t *testing.T) {
 
 	want := `| | a | b | a/b |
 | --- | --- | --- | --- |
-| first useful frame, median | 30 ms | 60 ms | 0.50 |
-| a key, median | 3.0 ms | 2.0 ms | 1.50 |
-| a key, 95 of 100 | 3.0 ms | 2.0 ms | 1.50 |
+| first screen, median | 30 ms | 60 ms | 0.50 |
+| keystroke, median | 3.0 ms | 2.0 ms | 1.50 |
+| keystroke, 95th percentile | 3.0 ms | 2.0 ms | 1.50 |
 | memory | 30 MiB | 20 MiB | 1.50 |
-| memory without pages of files | 6 MiB | 12 MiB | 0.50 |
-| processor when idle | 1.0 % | 0.0 % |  |
-| bytes a second when idle | 0 | 0 |  |
+| anonymous memory | 6 MiB | 12 MiB | 0.50 |
+| CPU when idle | 1.0 % | 0.0 % |  |
+| bytes per second when idle | 0 | 0 |  |
 `
 
 	if got != want {

@@ -18,10 +18,14 @@ import (
 // These constants define how a program is measured.
 const (
 	columns, rows = 120, 40
+	// startsPerRound is how often a program is started in each round. Keys are only typed after the last start.
+	startsPerRound = 5
 	// keyPresses is the number of keys that are typed in each session.
 	keyPresses = 60
 	// keyPause is the minimum time without output before the next key. The actual pause is at most twice as long.
 	keyPause = 15 * time.Millisecond
+	// setupPause is the time after each key that is not measured.
+	setupPause = 100 * time.Millisecond
 	// settleTime is the time without output before the first key and after the last one.
 	settleTime = 500 * time.Millisecond
 	// idleTime is the time without input during which the idle load is measured.
@@ -39,16 +43,33 @@ type measurements struct {
 	idleOutput             []float64 // bytes per second, while idle
 }
 
-// measureSession starts the program, types keys, measures the idle program, and kills it. It appends the results to
-// samples.
-func (c contestant) measureSession(ctx context.Context, samples *measurements) (err error) {
+// measureRound starts the program several times, types keys into the last one, and appends the results to samples.
+func (c contestant) measureRound(ctx context.Context, samples *measurements) error {
+	for start := range startsPerRound {
+		withKeys := start == startsPerRound-1
+		if err := c.measureSession(ctx, withKeys, samples); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+// measureSession starts the program, waits for its first frame, types keys if withKeys is set, and kills it. The
+// program gets an empty home folder, so that it restores nothing of an earlier session.
+func (c contestant) measureSession(ctx context.Context, withKeys bool, samples *measurements) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()
 
+	home, err := os.MkdirTemp(c.dir, "home")
+	if err != nil {
+		return fmt.Errorf("make a home folder: %w", err)
+	}
+
 	cmd := exec.Command(c.executable, c.args...)
 	cmd.Dir = c.dir
-	cmd.Env = append(os.Environ(), "HOME="+c.home, "XDG_CONFIG_HOME="+c.home, "XDG_DATA_HOME="+c.home,
-		"XDG_STATE_HOME="+c.home, "TERM=xterm-256color", "COLORTERM=truecolor")
+	cmd.Env = append(os.Environ(), "HOME="+home, "XDG_CONFIG_HOME="+home, "XDG_DATA_HOME="+home,
+		"XDG_STATE_HOME="+home, "TERM=xterm-256color", "COLORTERM=truecolor")
 	startTime := time.Now()
 
 	t, err := terminal.Start(cmd, columns, rows)
@@ -62,22 +83,48 @@ func (c contestant) measureSession(ctx context.Context, samples *measurements) (
 		}
 	}()
 
-	if err := t.Wait(ctx, func(screen string) bool { return strings.Contains(screen, c.readyText) }); err != nil {
+	if err := waitForText(ctx, t, c.readyText); err != nil {
 		return err
 	}
 
 	samples.firstFrame = append(samples.firstFrame, time.Since(startTime))
+	if !withKeys {
+		return nil
+	}
 
+	if err := c.typeSetupKeys(ctx, t); err != nil {
+		return err
+	}
+
+	return c.measureKeys(ctx, t, samples)
+}
+
+func waitForText(ctx context.Context, t *terminal.Terminal, text string) error {
+	return t.Wait(ctx, func(screen string) bool { return strings.Contains(screen, text) })
+}
+
+// typeSetupKeys brings the program into the state in which keys are measured.
+func (c contestant) typeSetupKeys(ctx context.Context, t *terminal.Terminal) error {
 	if err := t.Quiet(ctx, settleTime); err != nil {
 		return err
 	}
 
-	if c.setupKeys != "" {
-		if _, err := t.Reaction(ctx, c.setupKeys); err != nil {
+	for _, key := range c.setupKeys {
+		if err := t.Type(key); err != nil {
+			return err
+		}
+
+		// Without a pause, the workbench would take the keys for pasted text.
+		if err := retry.Sleep(ctx, setupPause); err != nil {
 			return err
 		}
 	}
 
+	return waitForText(ctx, t, c.setupText)
+}
+
+// measureKeys measures the reaction to keys, and then the idle program. It appends the results to samples.
+func (c contestant) measureKeys(ctx context.Context, t *terminal.Terminal, samples *measurements) error {
 	for n := range keyPresses {
 		took, err := t.Reaction(ctx, c.keys[n%len(c.keys)])
 		if err != nil {
