@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/screen"
+	"github.com/roboconf/workbench/tui/terminput"
 )
 
 // modeChecksPerSecond is how often Bubble Tea checks the modes of the terminal.
@@ -118,7 +119,12 @@ func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 
 	if cfg.Exec == nil {
 		cfg.Exec = func(cmd *exec.Cmd, then func(error) tea.Msg) tea.Cmd {
-			cmd.Stdout = out // the terminal itself, without the screen
+			// The program gets the terminal itself, without the screen and the wrapper of the input.
+			cmd.Stdout = out
+			if cmd.Stdin == nil {
+				cmd.Stdin = in
+			}
+
 			return tea.ExecProcess(cmd, then)
 		}
 	}
@@ -131,7 +137,7 @@ func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 	scr := screen.New(out, os.Environ(), func() { program.Send(repaintMsg{}) })
 	program = tea.NewProgram(&screenModel{Model: m, screen: scr, in: in},
 		tea.WithContext(ctx), tea.WithoutSignalHandler(),
-		tea.WithInput(in), tea.WithOutput(scr.Output()), tea.WithFPS(modeChecksPerSecond))
+		tea.WithInput(terminput.Wrap(in)), tea.WithOutput(scr.Output()), tea.WithFPS(modeChecksPerSecond))
 	defer m.Shutdown()
 
 	restore := inputRestorer(in)

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/course/class"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/tui/terminput"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -75,8 +76,8 @@ func Show(ctx context.Context, cfg Config, invite bool, in io.Reader, out io.Wri
 	m := New(cfg)
 	m.showsInvitation = invite
 
-	_, err := tea.NewProgram(m,
-		tea.WithContext(ctx), tea.WithoutSignalHandler(), tea.WithInput(in), tea.WithOutput(out)).Run()
+	_, err := tea.NewProgram(m, tea.WithContext(ctx), tea.WithoutSignalHandler(),
+		tea.WithInput(terminput.Wrap(in)), tea.WithOutput(out)).Run()
 	if err == nil || ctx.Err() != nil || errors.Is(err, tea.ErrInterrupted) {
 		return nil
 	}
