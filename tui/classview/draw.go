@@ -214,7 +214,7 @@ func (m *Model) drawRow(g *cell.Grid, l layout, y int, r class.Row) {
 		spent = formatDuration(r.For)
 	}
 	if r.State != class.Working {
-		state = m.theme.Translate(stateWords[r.State])
+		state = m.theme.Translate(stateText(r))
 	}
 
 	x := l.columnX(l.shownExercises) + 1

@@ -122,6 +122,15 @@ func TestPlainLines(t *testing.T) {
 		"29 students\nAnn: stuck, exercise 1, step 1 of 4 for 20 min, 0 of 22 solved, 0 hints used\n")
 }
 
+func TestStudentWhoHasSolvedTheExerciseIsNotIdle(t *testing.T) {
+	results := []class.Result{{Solved: true}, {Skipped: true}, {}}
+	for number, want := range []string{"idle", "solved", "idle"} {
+		if got := stateText(class.Row{State: class.Idle, Number: number, Results: results}).String(); got != want {
+			t.Errorf("with exercise %d open, the student is %q, want %q", number, got, want)
+		}
+	}
+}
+
 func TestCSVHasNoFormulas(t *testing.T) {
 	cfg := thirty(2, diag.English)
 	room, _ := cfg.Source.Room()

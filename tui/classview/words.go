@@ -9,8 +9,16 @@ import (
 )
 
 var stateWords = map[class.State]i18n.Text{
-	class.Working: "at work", class.Stuck: "stuck", class.Idle: "pausing", class.Finished: "all done",
+	class.Working: "at work", class.Stuck: "stuck", class.Idle: "[[student]]idle", class.Finished: "all done",
 	class.Away: "away",
+}
+
+// stateText returns the state of a student in a word or two.
+func stateText(r class.Row) i18n.Text {
+	if r.State == class.Idle && r.Number > 0 && r.Results[r.Number-1].Solved {
+		return "[[student]]solved"
+	}
+	return stateWords[r.State]
 }
 
 // formatDuration formats a duration in at most six columns, with units that English and French share.
@@ -70,7 +78,7 @@ func attentionLines(rows []class.Row, shorten func(name string) string) (lines [
 
 // describeRow describes a row for a screen reader.
 func describeRow(r class.Row) i18n.Text {
-	parts := []i18n.Text{stateWords[r.State]}
+	parts := []i18n.Text{stateText(r)}
 	if r.Busy() {
 		parts = append(parts,
 			i18n.Textf("exercise %d, step %d of %d for %s", r.Number, r.At.Step, r.At.Steps, formatDuration(r.For)))
