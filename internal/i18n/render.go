@@ -7,7 +7,7 @@ import (
 )
 
 // Translation returns a format or a constant in another language. It receives the rendered arguments, because words
-// must agree with numbers. It returns an unknown format unchanged.
+// must agree with numbers, and may change how they write a number. It returns an unknown format unchanged.
 type Translation func(format string, args []string) string
 
 // maxRenderedSize limits the size of a rendered text, because a format from a peer can repeat its arguments at each
@@ -98,6 +98,16 @@ func pseudoTranslate(format string, args []string) string {
 func Arguments(format string) (indexes []int) {
 	for p := range splitFormat(format) {
 		if p.arg >= 0 {
+			indexes = append(indexes, p.arg)
+		}
+	}
+	return indexes
+}
+
+// FloatArguments returns the zero-based indexes of the arguments that a format prints with the verb %f.
+func FloatArguments(format string) (indexes []int) {
+	for p := range splitFormat(format) {
+		if p.arg >= 0 && strings.HasSuffix(p.text, "f") {
 			indexes = append(indexes, p.arg)
 		}
 	}

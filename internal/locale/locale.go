@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"iter"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"unicode"
@@ -51,6 +52,8 @@ func Lower(s string) string {
 // toFrench translates a format, and keeps the white space around it. A format without words needs no entry in the
 // catalogue, and only gets French punctuation.
 func toFrench(format string, args []string) string {
+	useDecimalCommas(format, args)
+
 	key := strings.TrimSpace(format)
 	french, found := frenchTexts()[key]
 	switch {
@@ -68,8 +71,23 @@ func toFrench(format string, args []string) string {
 var (
 	frenchPunctuation  = strings.NewReplacer(": ", " : ", "; ", " ; ", ":\n", " :\n")
 	verbPattern        = regexp.MustCompile(`%[-+#.0-9]*(\[\d+\])?[a-zA-Z]`)
+	durationPattern    = regexp.MustCompile(`^(\d+[hm])*\d+\.\d+m?s$`)
 	pluralFormsPattern = regexp.MustCompile(`\{([^{|}]*)\|([^{|}]*)\}`)
 )
+
+// useDecimalCommas replaces, in place, the decimal point of the arguments that are measurements: numbers printed with
+// %f, and durations such as 2.5s. Versions, addresses and quoted input keep theirs.
+func useDecimalCommas(format string, args []string) {
+	for i, arg := range args {
+		if !strings.Contains(arg, ".") {
+			continue
+		}
+
+		if durationPattern.MatchString(arg) || slices.Contains(i18n.FloatArguments(format), i) {
+			args[i] = strings.Replace(arg, ".", ",", 1)
+		}
+	}
+}
 
 func hasWords(format string) bool {
 	if _, rest, hasContext := strings.Cut(format, "]]"); hasContext {

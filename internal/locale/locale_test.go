@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
@@ -66,6 +67,19 @@ func TestFrench(t *testing.T) {
 		i18n.Textf("%d of %d done", 2, 4):   "2 faits sur 4",
 	} {
 		if got := In(diag.French, text); got != want {
+			t.Errorf("%q is %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestFrenchHasADecimalComma(t *testing.T) {
+	for text, want := range map[i18n.Text]string{
+		i18n.Textf("%.1f MiB", 2.5):                          "2,5 Mio",
+		i18n.Textf("built %s in %.1f s", "python:3.13", 2.1): "2,1 s",
+		i18n.Textf("at %s", 62500*time.Millisecond):          "à 1m2,5s",
+		i18n.Textf("%s %s %q", "3.13", "10.0.0.1", "2.5s"):   `3.13 10.0.0.1 "2.5s"`,
+	} {
+		if got := In(diag.French, text); !strings.Contains(got, want) || strings.Contains(got, "3,13") {
 			t.Errorf("%q is %q, want %q", text, got, want)
 		}
 	}

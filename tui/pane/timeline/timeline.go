@@ -440,7 +440,8 @@ func (p *Pane) drawRow(g *cell.Grid, y int, e trace.Entry, c columns, t *theme.T
 	}
 
 	g = g.Sub(cell.Rect{W: w, H: y + 1})
-	g.Put(max(0, c.time-len(pane.FormatClock(e.At))), y, pane.FormatClock(e.At), t.Style(theme.Muted))
+	clock := t.Translate(i18n.Textf("%s", pane.FormatClock(e.At))) // with the decimal sign of the language
+	g.Put(max(0, c.time-len(clock)), y, clock, t.Style(theme.Muted))
 
 	x := c.time + 2
 	if e.Path != "" {
