@@ -33,6 +33,8 @@ type Exercise struct {
 	Steps []Step
 	// Cues are the panes that the items of the task refer to, in order.
 	Cues []Cue
+	// Cursor is the place where the student begins to write. It is the zero value if the exercise names none.
+	Cursor Place
 	// Page is the path of the web page that is requested from a real run. It is empty for the home page.
 	Page string
 	// Start is the initial project. Solution is the complete solved project.
@@ -48,6 +50,12 @@ type Exercise struct {
 	Engine bool
 	// Story contains the steps that the solution performs in a run. It is nil if none are needed.
 	Story *scenario.Story
+}
+
+// Place is a line of a file of the model. The first line is 1.
+type Place struct {
+	File string
+	Line int
 }
 
 // Text is the text of an exercise in one language, in Markdown except for the title.

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -224,6 +225,9 @@ func (r *exerciseReader) parseLine(line string) (err error) {
 		}
 		r.Page = rest
 
+	case begins("cursor at"):
+		return r.parseCursor(rest)
+
 	case begins("start adds"):
 		r.packages = append(r.packages, rest)
 		return vendorPackage(Project{}, rest)
@@ -243,6 +247,18 @@ func (r *exerciseReader) parseLine(line string) (err error) {
 	}
 
 	return err
+}
+
+// parseCursor parses the place in a line such as "cursor at graph/main.graph:5".
+func (r *exerciseReader) parseCursor(place string) error {
+	file, number, _ := strings.Cut(place, ":")
+	line, err := strconv.Atoi(number)
+	if err != nil || line < 1 || !fs.ValidPath(file) {
+		return i18n.Errorf("%q is not a place in a file: write one such as graph/main.graph:5", place)
+	}
+
+	r.Cursor = Place{file, line}
+	return nil
 }
 
 // baseProject returns the project that a "from" line names: the solution of an earlier exercise, or a sample.

@@ -60,6 +60,7 @@ func TestMistakesOfTrainers(t *testing.T) {
 		{"exercise", "at least 2 Server", "runs in a lab", `add the line "needs an engine"`},
 		{"exercise", "at least 2 Server", `page contains " "`, "the text is empty"},
 		{"exercise", "at least 2 Server", "page at menu", "is not the path of a page"},
+		{"exercise", "at least 2 Server", "cursor at graph/main.graph", "is not a place in a file"},
 		{"exercise", "at least 2 Server", "start adds nothing", "no package nothing"},
 		{"exercise", "at least 2 Server", "step 1 shows logs", "has no item 1"},
 		{"en.md", "", "gone", "en.md: this file is missing"},

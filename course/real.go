@@ -23,6 +23,8 @@ type Real struct {
 type Page struct {
 	Text    string
 	Failure i18n.Text
+	// Waiting is set while a later request has been unanswered for some time. The response may then be out of date.
+	Waiting bool
 }
 
 // Release is a release of a deployment.
@@ -74,7 +76,7 @@ func checkRunsInEnvironment(n Now, a []string) bool {
 func checkPageContains(n Now, a []string) bool {
 	fold := func(text string) string { return strings.ToLower(strings.Join(strings.Fields(text), " ")) }
 	page := n.Run.Real.Page
-	return page.Failure == "" && strings.Contains(fold(page.Text), fold(a[0]))
+	return page.Failure == "" && !page.Waiting && strings.Contains(fold(page.Text), fold(a[0]))
 }
 
 func checkSaveReloaded(n Now, _ []string) bool { return n.Run.Real.Reloaded }

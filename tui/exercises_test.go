@@ -67,12 +67,20 @@ type student struct {
 	page     course.Page
 	removed  []string // the exercises of the last Undeploy
 	kept     []*course.Exercise
+
+	onRequest func() // is called during a request for the page; it may be nil
 }
 
 func (p *student) Deployed([]*course.Exercise) []*course.Exercise { return p.kept }
 
-func (p *student) Missing(context.Context) i18n.Text        { return p.missing }
-func (p *student) Page(context.Context, string) course.Page { return p.page }
+func (p *student) Missing(context.Context) i18n.Text { return p.missing }
+
+func (p *student) Page(context.Context, string) course.Page {
+	if p.onRequest != nil {
+		p.onRequest()
+	}
+	return p.page
+}
 
 func (p *student) Undeploy(_ context.Context, of []*course.Exercise) error {
 	p.removed = nil
@@ -165,6 +173,57 @@ func TestExerciseNeedsContainersAndTheirPage(t *testing.T) {
 	p.Keys("ctrl+o")
 	p.Type("menu.py\n")
 	p.See("Exercise 18/", `"Croissant": 1`)
+}
+
+func TestPageIsNotShownWhileARequestWaits(t *testing.T) {
+	t.Parallel()
+
+	p := newStudent(t, course.Builtin(), 18, diag.English, "")
+	p.page.Text = "Espresso: 2 EUR"
+	p.Keys("f5", "l")
+	p.Advance(3 * time.Second)
+	p.See("Espresso: 2 EUR")
+
+	// The time passes inside the request.
+	checked := false
+	p.onRequest = func() {
+		p.onRequest = nil
+		p.Advance(400 * time.Millisecond)
+		p.See("Espresso: 2 EUR")
+
+		p.Advance(100 * time.Millisecond)
+		p.See("waiting for a response")
+		p.Miss("Espresso: 2 EUR")
+
+		p.Keys("ctrl+k", "j", "p")
+		p.See("previous page", "Espresso: 2 EUR")
+		p.Keys("esc")
+
+		p.page = course.Page{Failure: "the page does not answer"}
+		checked = true
+	}
+
+	p.Wait("the failure", func(string) bool { return checked })
+	p.See("the page does not answer")
+	p.Miss("waiting for a response")
+}
+
+func TestEnterPutsTheCursorWhereTheTaskBegins(t *testing.T) {
+	t.Parallel()
+
+	for _, lang := range []diag.Language{diag.English, diag.French} {
+		p := newStudent(t, course.Builtin(), 1, lang, "")
+		p.Keys("enter")
+		p.See(" 5 Col 1")
+
+		p.Paste("Web {\n\tinstaller: script;\n}\n")
+		if done := p.m.StepsDone(); done != 1 {
+			t.Errorf("%d steps are done\n%s", done, p.Screen())
+		}
+
+		p.Keys("ctrl+k", "j", "enter")
+		p.See(" 8 Col 1")
+	}
 }
 
 func TestExerciseTakesItsContainersAlong(t *testing.T) {

@@ -32,8 +32,12 @@ type Engine interface {
 	Undeploy(ctx context.Context, of []*course.Exercise) error
 }
 
-// pagePollInterval is the time between two requests for the page of an exercise.
-const pagePollInterval = time.Second
+const (
+	// pagePollInterval is the time between two requests for the page of an exercise.
+	pagePollInterval = time.Second
+	// pageWaitNotice is how long a request may take before the previous page stops counting as the current one.
+	pageWaitNotice = 500 * time.Millisecond
+)
 
 // prepareContainers looks for an engine if the open exercise needs one.
 func (lc *lessonController) prepareContainers() {
@@ -119,6 +123,15 @@ func (lc *lessonController) pollLab(lab live.Lab, path string) {
 		address = "http://" + address
 	}
 
+	answered := false
+	lc.queueCmd(lc.cfg.After(pageWaitNotice, func(time.Time) tea.Msg {
+		return callbackMsg(func() {
+			if !answered && lc.runs.lab == lab {
+				lc.runs.observed.Page.Waiting = address != ""
+			}
+		})
+	}))
+
 	again := func(time.Time) tea.Msg { return callbackMsg(func() { lc.pollLab(lab, path) }) }
 	lc.queueCmd(func() tea.Msg {
 		releases := releasesOf(lab)
@@ -128,6 +141,7 @@ func (lc *lessonController) pollLab(lab live.Lab, path string) {
 		}
 
 		return callbackMsg(func() {
+			answered = true
 			if lc.runs.lab == lab {
 				lc.runs.observed.Releases = releases
 				lc.runs.observed.Page = page

@@ -50,6 +50,7 @@ type Pane struct {
 	stepsDone    int  // number of steps that are done
 	scrollToStep bool // the next Draw scrolls to the step to do
 	focused      bool // the pane had the focus in the last frame
+	cursorPlaced bool // the editor's cursor was moved to where the task begins
 
 	top, rows, visibleRows int // first visible row of the text, number of rows, number of visible rows
 }
@@ -192,15 +193,25 @@ func (p *Pane) Actions() []pane.Action {
 	}
 
 	return append([]pane.Action{
-		{ID: "exercise.begin", Key: "enter", Title: "Go to the text", Main: true, Do: func() []pane.Intent {
-			return []pane.Intent{pane.Focus{Pane: "editor"}}
-		}},
+		{ID: "exercise.begin", Key: "enter", Title: "Go to the text", Main: true, Do: p.goToEditor},
 		{ID: "exercise.hint", Key: "h", Title: "Hint", Off: all, Main: true, Do: func() []pane.Intent {
 			p.hintsShown++
 			p.scrollToPart = p.hintsShown
 			return nil
 		}},
 	}, append(p.pageActions(), p.options.More()...)...)
+}
+
+// goToEditor focuses the editor. The first time, it puts the cursor where the task begins, unless a step is done.
+func (p *Pane) goToEditor() []pane.Intent {
+	focus := pane.Focus{Pane: "editor"}
+	at := p.options.Exercise.Cursor
+	if at.File == "" || p.cursorPlaced || p.stepsDone > 0 {
+		return []pane.Intent{focus}
+	}
+
+	p.cursorPlaced = true
+	return []pane.Intent{pane.Open{File: at.File, Line: at.Line}, focus}
 }
 
 // Draw draws the text and the checks below it.

@@ -67,6 +67,8 @@ func (p *Pane) webPage() (i18n.Text, theme.Role) {
 	switch r := p.observed.Real; {
 	case r == nil:
 		return "Only containers count here. Shift+F5 ends this run.", theme.Warning
+	case r.Page.Waiting:
+		return "waiting for a response...", theme.Warning
 	case r.Page.Text == "":
 		return cmp.Or(r.Page.Failure, "no page yet"), theme.Warning
 	default:
@@ -85,9 +87,19 @@ func (p *Pane) pageActions() []pane.Action {
 	}
 
 	return []pane.Action{{ID: "exercise.page", Key: "p", Title: "Read the page", Off: off, Do: func() []pane.Intent {
-		text, _ := p.webPage()
-		return []pane.Intent{pane.Read{Title: "Web page", Text: text}}
+		return []pane.Intent{pane.Read{Title: "Web page", Text: p.wholePage()}}
 	}}}
+}
+
+// wholePage returns the text to read. While a request is waiting, that is the previous page below a notice, so that a
+// page that is always slow can be read too.
+func (p *Pane) wholePage() i18n.Text {
+	if r := p.observed.Real; r != nil && r.Page.Waiting && r.Page.Text != "" {
+		return i18n.Join("\n\n", "A request is waiting for a response. This is the previous page:", i18n.Raw(r.Page.Text))
+	}
+
+	text, _ := p.webPage()
+	return text
 }
 
 // pageRows returns the beginning of the web page. The number of rows is fixed, so that the text does not jump. One more
