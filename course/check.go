@@ -87,11 +87,11 @@ func allCheckForms() []checkForm {
 		{"command WORD adds NAME", "the command %s adds an instance of %s", checkCommandAdds, needsFiles},
 		{"command WORD removes NAME", "the command %s removes an instance of %s", checkCommandRemoves, needsFiles},
 		{"rollout keeps N NAME", "the rollout file keeps %s instances of %s serving", checkRolloutKeeps, needsFiles},
-		{"surge NAME", "the rollout file adds copies of %s", rolloutLineCheck(rollout.Surge), needsFiles},
+		{"surge NAME", "the rollout file adds replicas of %s", rolloutLineCheck(rollout.Surge), needsFiles},
 		{"canary NAME", "the rollout file has stages for %s", rolloutLineCheck(rollout.Canary), needsFiles},
 		{"no errors", "there are no errors", checkNoErrors, needsFiles},
 		{"no findings", "there are no errors and no warnings", checkNoFindings, needsFiles},
-		{"SERVICE is no weak point", "%s is no weak point", checkNoWeakPoint, needsWeakPoints},
+		{"SERVICE is no weak point", "%s is not a weak point", checkNoWeakPoint, needsWeakPoints},
 	}, runForms(), realForms())
 }
 

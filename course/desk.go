@@ -48,7 +48,7 @@ func (d Desk) Reset(e *Exercise) (string, error) {
 }
 
 // ErrNotReset is returned by Back if the exercise has never been reset.
-var ErrNotReset = i18n.Errorf("there is nothing to bring back: you have not begun again yet")
+var ErrNotReset = i18n.Errorf("there is nothing to restore: you have not started over yet")
 
 // WasReset reports whether Reset has made a copy.
 func (d Desk) WasReset(e *Exercise) bool {

@@ -83,7 +83,7 @@ func (m *Model) screenActions() []pane.Action {
 		newAction("app.motion", "", m.prefs.motionTitle(), "", m.prefs.toggleMotion),
 		newAction("app.mouse", "", m.prefs.mouseTitle(), "", m.prefs.toggleMouse),
 		newIntentAction("focus.files", "", "Go to the files", "", pane.Focus{Pane: "files"}),
-		newIntentAction("focus.editor", "", "Go to the text", "", pane.Focus{Pane: "editor"}),
+		newIntentAction("focus.editor", "", "Go to the editor", "", pane.Focus{Pane: "editor"}),
 		newIntentAction("focus.topology", "", "Go to the picture", "", pane.Focus{Pane: "topology"}),
 		newIntentAction("focus.instances", "", "Go to the instances", "", pane.Focus{Pane: "instances"}),
 		newIntentAction("focus.problems", "", "Go to the problems", "", pane.Focus{Pane: "problems"}),

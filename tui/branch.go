@@ -94,7 +94,7 @@ func (rc *runController) addBranch(other *session.Session, name i18n.Text) {
 	rc.branches.paused = append(rc.branches.paused, branch{rc.sim, rc.branches.name})
 	rc.branches.name = name
 	rc.showSession(other)
-	rc.message = pane.ShowStatus{Text: i18n.Textf("another run goes on %s; ^K h leads back to the one before", name)}
+	rc.message = pane.ShowStatus{Text: i18n.Textf("a new run continues %s; ^K h returns to the previous one", name)}
 }
 
 // showSession displays another session.
@@ -118,9 +118,9 @@ func (rc *runController) offerBranchIfInPast(change ...scenario.Step) bool {
 		return true
 	}
 
-	note := i18n.Text("The run as it is now is kept: ^K h leads back to it.")
+	note := i18n.Text("The current run is kept: ^K h returns to it.")
 	if rc.past.traceOnly {
-		note = "A simulation goes on from there; the file of the trace stays as it is."
+		note = "A simulation continues from there; the trace file is not changed."
 	}
 
 	var lines []i18n.Text
@@ -129,7 +129,7 @@ func (rc *runController) offerBranchIfInPast(change ...scenario.Step) bool {
 	}
 
 	rc.dispatch(pane.Confirm{
-		Title: i18n.Textf("Go on from %s with a change?", pane.FormatClock(rc.past.view.Now)),
+		Title: i18n.Textf("Continue from %s with a change?", pane.FormatClock(rc.past.view.Now)),
 		Yes:   true,
 		Lines: append(lines, "", rc.prefs.translateWithUserKeys(note)),
 		Then: func() []pane.Intent {
@@ -144,7 +144,7 @@ func (rc *runController) offerBranchIfInPast(change ...scenario.Step) bool {
 // whyNoOtherBranch returns a reason if the simulation has only one run, and "" otherwise.
 func (rc *runController) whyNoOtherBranch() i18n.Text {
 	if len(rc.branches.paused) == 0 {
-		return "there is one run; a change to its past makes another"
+		return "there is only one run; changing its past starts another"
 	}
 	return ""
 }

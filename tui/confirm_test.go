@@ -283,7 +283,7 @@ func TestPromoteWithoutAnswerOfTheManager(t *testing.T) {
 	}
 
 	p.Keys("ctrl+k", "3")
-	p.See("? staging", "It is not known whether it is deployed", "Press Enter to open")
+	p.See("? staging", "Cannot tell whether it is deployed", "Press Enter to open")
 	p.Keys("enter")
 	p.See("Do this in staging?")
 }

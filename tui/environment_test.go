@@ -275,5 +275,5 @@ func TestNameTypedBeforeItsQuestionDoesNothing(t *testing.T) {
 	p.TypeAhead("\npractice2\n")
 	p.See("undeploy /app2", "type staging")
 	p.Keys("esc")
-	p.See("●10/10", "Destinations")
+	p.See("●10/10", "Environments")
 }

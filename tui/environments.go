@@ -26,7 +26,7 @@ func (rc *runController) environmentActions() []pane.Action {
 		off = promote.NoSetup
 	}
 
-	const title = "Add a destination: an environment to push to, in a cloud or on hosts"
+	const title = "Add an environment: push to a server, a cloud or hosts"
 	return []pane.Action{newAction(promote.AddID, "", title, off, rc.chooseDestinationKind)}
 }
 
@@ -42,7 +42,7 @@ func (rc *runController) chooseDestinationKind() {
 		return
 	}
 
-	list := pane.Pick{Title: "Add a destination"}
+	list := pane.Pick{Title: "Add an environment"}
 	for _, k := range setup.Kinds() {
 		o := pane.Option{Title: k.Title, Do: func() []pane.Intent {
 			rc.openDestinationForm(k)
@@ -63,7 +63,7 @@ func (rc *runController) chooseDestinationKind() {
 
 // plainKindMenu returns the menu of kinds for the plain mode. Scripts rely on its letters and its order.
 func (rc *runController) plainKindMenu() pane.Choose {
-	c := pane.Choose{Title: "Add a destination"}
+	c := pane.Choose{Title: "Add an environment"}
 	taken := ""
 	for _, k := range setup.Kinds() {
 		key := strings.TrimLeft(k.Name, taken)[:1] // the first letter of the name that is not taken
@@ -151,7 +151,7 @@ func (f *destinationForm) formContent() (c overlay.FormContent) {
 
 	// The plan for a single server is only made when the destination is opened.
 	if strings.EqualFold(f.draft.Value(setup.TopicLayout), setup.OneServer) {
-		c.Button = "Add the destination"
+		c.Button = "Add the environment"
 	}
 
 	if err := f.draft.Err; err != nil {
@@ -187,7 +187,7 @@ func (f *destinationForm) writeEnvironment() {
 
 	write := func(context.Context) (setup.Changes, error) { return f.app.Write(draft) }
 	rc.changeFiles(i18n.Textf("adding %s", name), write, func() {
-		rc.recordCommand(i18n.Textf("added the destination %s", name), command...)
+		rc.recordCommand(i18n.Textf("added the environment %s", name), command...)
 		rc.showPromote()
 		rc.panes["promote"].Update(promote.Added(name))
 		rc.message = pane.ShowStatus{Text: i18n.Textf("added %s; e opens its files", name)}
@@ -271,12 +271,12 @@ func (rc *runController) fetchPrices(name string) {
 func (rc *runController) removeEnvironment(name string) {
 	app := rc.cfg.Setup(rc.ws.Dir())
 	remove := func(ctx context.Context) (setup.Changes, error) { return app.Remove(ctx, name) }
-	lines := []i18n.Text{"Its file is deleted, and its target unless another destination uses it."}
-	rc.confirmForRun(pane.Confirm{Title: i18n.Textf("Remove the destination %s?", name), Lines: lines}, func() {
+	lines := []i18n.Text{"Its file is deleted, and so is its target unless another environment uses it."}
+	rc.confirmForRun(pane.Confirm{Title: i18n.Textf("Remove the environment %s?", name), Lines: lines}, func() {
 		rc.changeFiles(i18n.Textf("removing %s", name), remove, func() {
-			rc.recordCommand(i18n.Textf("removed the destination %s", name), "env", "remove", name, app.Dir)
+			rc.recordCommand(i18n.Textf("removed the environment %s", name), "env", "remove", name, app.Dir)
 			rc.replan()
-			rc.message = pane.ShowStatus{Text: i18n.Textf("removed the destination %s", name)}
+			rc.message = pane.ShowStatus{Text: i18n.Textf("removed the environment %s", name)}
 		})
 	})
 }

@@ -79,9 +79,9 @@ func TestAddADestinationAndDeploy(t *testing.T) {
 	}
 }
 
-func TestAddADestinationIsFound(t *testing.T) {
+func TestAddAnEnvironmentIsFound(t *testing.T) {
 	p, _ := withCloud(t, 80, 24, diag.English)
-	for _, word := range []string{"environment", "cloud", "push", "destination"} {
+	for _, word := range []string{"environment", "cloud", "push", "server"} {
 		p.command("", word)
 		p.See("Hosts with SSH", "Docker Swarm")
 		p.Type("cont")
@@ -91,9 +91,9 @@ func TestAddADestinationIsFound(t *testing.T) {
 	}
 
 	p.Keys("ctrl+k", "3")
-	p.See("a add a destination")
+	p.See("a add an environment")
 	p.Keys("f1")
-	p.See("Add a destination", "Remove the destination", "Edit its files")
+	p.See("Add an environment", "Remove the environment", "Edit its files")
 }
 
 func TestMistakesAreCorrectedInTheForm(t *testing.T) {
@@ -201,7 +201,7 @@ func TestDestroyCleanAndRemoveADestination(t *testing.T) {
 	p.Type("staging\n")
 	p.See("nothing is left in staging")
 	p.Keys("D", "y")
-	p.See("removed the destination staging")
+	p.See("removed the environment staging")
 	p.Miss("● staging")
 	if envfile.List(p.dir) != nil || len(cloud.Left) > 0 {
 		t.Errorf("left: %v, %v", envfile.List(p.dir), cloud.Left)

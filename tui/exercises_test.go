@@ -169,7 +169,7 @@ func TestExerciseNeedsContainersAndTheirPage(t *testing.T) {
 	p.Advance(time.Second)
 	p.See("1234567")
 	p.Keys("ctrl+k", "3")
-	p.See("Exercise 18/", "Destinations")
+	p.See("Exercise 18/", "Environments")
 	p.Keys("ctrl+o")
 	p.Type("menu.py\n")
 	p.See("Exercise 18/", `"Croissant": 1`)

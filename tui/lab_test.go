@@ -225,7 +225,7 @@ func (p *labour) restartsTheBroker() {
 	p.command(">", "go to the timeline")
 	p.choose("/back")
 	p.Keys("!", "b")
-	p.See("Faults of the broker", "Stop it for half a minute")
+	p.See("Faults of the broker", "Stop it for 30 seconds")
 	p.frame("lab-7-broker")
 	p.Keys("r")
 	p.hear()
@@ -281,7 +281,7 @@ func (p *labour) asksWhatIf() {
 	entries := p.entries().Len()
 	p.choose("/back/mysql")
 	p.Keys("ctrl+k", "v", "t")
-	p.See("What if? /back/mysql is stopped", "Now 10 of 10 are started, then 6 of 10",
+	p.See("What if? /back/mysql is stopped", "Started now: 10 of 10. Afterwards: 6 of 10",
 		"/app2/tomcat/guestbook", "MySQL disappeared")
 	p.frame("lab-whatif")
 	p.Keys("n")

@@ -217,15 +217,15 @@ func (lc *lessonController) lessonActions() []pane.Action {
 
 	return []pane.Action{
 		next,
-		newAction("exercise.reset", "r", "Begin again", "", func() {
-			lc.openExercise(index, c.Reset, "this is the beginning; u brings your work back")
+		newAction("exercise.reset", "r", "Start over", "", func() {
+			lc.openExercise(index, c.Reset, "the exercise was reset; u restores your work")
 		}),
-		newAction("exercise.back", "u", "Bring my work back", "", func() {
+		newAction("exercise.back", "u", "Restore my work", "", func() {
 			if c.WasReset != nil && !c.WasReset(e) { // the containers are left alone
 				lc.message = errorStatus(course.ErrNotReset)
 				return
 			}
-			lc.openExercise(index, c.Back, "your work is back")
+			lc.openExercise(index, c.Back, "your work is restored")
 		}),
 		newAction("exercise.solution", "s", "Solution", solutionOff, func() {
 			lc.dispatch(pane.Read{Title: "A solution", Text: i18n.Raw(e.SolutionText(lc.cfg.Language))})

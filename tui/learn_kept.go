@@ -80,7 +80,7 @@ func (lc *lessonController) askAboutKeptContainers(req exerciseRequest, toUndepl
 	}
 
 	first := slices.Index(all, kept[0])
-	keep := newAction("leave.keep", "k", i18n.Textf("Keep them, and go on with exercise %d", first+1), "", func() {
+	keep := newAction("leave.keep", "k", i18n.Textf("Keep them, and continue exercise %d", first+1), "", func() {
 		if kept[0] != lc.currentExercise() {
 			lc.resumeExercise(first)
 		}

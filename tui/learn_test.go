@@ -75,9 +75,9 @@ func (p *driver) declaresWeb() {
 // beginsAgain resets the exercise, restores the work and shows the solution.
 func (p *driver) beginsAgain() {
 	p.Keys("ctrl+k", "j", "r")
-	p.See("1 of 3 done", "this is the beginning")
+	p.See("1 of 3 done", "the exercise was reset")
 	p.Keys("u")
-	p.See("3 of 3 done", "your work is back")
+	p.See("3 of 3 done", "your work is restored")
 	p.Keys("s")
 	p.See("A solution", "graph/main.graph", "children: Web;")
 	p.Keys("esc")

@@ -148,12 +148,12 @@ func (rc *runController) timeActions() []pane.Action {
 
 	return []pane.Action{
 		newAction("time.menu", "", "The past: go back, compare", "", rc.showTimeMenu),
-		newAction("time.back", "", "One event back", backOff, func() { rc.stepBack(entry) }),
+		newAction("time.back", "", "Previous event", backOff, func() { rc.stepBack(entry) }),
 		newAction("time.forward", "", "One event forward", forwardOff, func() { rc.stepForward(entry) }),
 		newAction("time.now", "", "Return to the present", pastOnlyOff, func() { rc.goToMoment(-1) }),
 		newIntentAction("time.compare", "", "Compare this moment with the present",
 			pastOnlyOff, pane.Compare{From: entry, To: -1}),
-		newAction("time.branch", "", "Go on from this moment, keep the run as it is",
+		newAction("time.branch", "", "Continue from this moment, and keep the current run",
 			branchOff, func() { rc.branchFromPast() }),
 		newAction("run.what-if", "", "What if? Simulate a change", rc.whyCannotExperiment(), rc.chooseExperiment),
 		newAction("time.runs", "", "Another run of this simulation",
@@ -205,8 +205,8 @@ func (rc *runController) showTimeMenu() {
 	}
 
 	rc.dispatch(pane.Choose{Title: "The past of the run", Options: options, Again: "h", Lines: []i18n.Text{
-		"In the timeline, Enter goes to any moment; up and down go on from there.",
-		"What you ask of a simulation there makes another run; this one is kept.",
+		"In the timeline, Enter goes to the selected moment; Up and Down move from there.",
+		"An operation in the past of a simulation starts a new run; this one is kept.",
 	}})
 }
 
@@ -239,7 +239,7 @@ func (rc *runController) comparisonPage(a, b *live.View, endsNow bool) (i18n.Tex
 
 	differences := history.Compare(a, b)
 	if len(differences) == 0 {
-		return title, []overlay.Line{{Text: "Every instance is as it was."}}
+		return title, []overlay.Line{{Text: "No instance has changed."}}
 	}
 
 	lines := []overlay.Line{

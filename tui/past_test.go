@@ -75,7 +75,7 @@ func (p *driver) changesThePast() {
 	p.Keys("enter", "home", "enter", "esc")
 	p.choose("/front/haproxy")
 	p.Keys("t")
-	p.See("Go on from", "stop /front/haproxy", "is kept")
+	p.See("Continue from", "stop /front/haproxy", "is kept")
 	p.frame("past-3-" + p.String())
 	p.Keys("enter")
 	p.Miss("PAST")
@@ -103,7 +103,7 @@ func (p *driver) asksWhatIf() {
 	p.See("What if?", "Machine /back is killed", "/back/mysql is stopped")
 	p.frame("whatif-1-" + p.String())
 	p.Keys("k")
-	p.See("What if? Machine /back is killed", "Now 9 of 10 are started, then 5 of 10",
+	p.See("What if? Machine /back is killed", "Started now: 9 of 10. Afterwards: 5 of 10",
 		"is lost: its machine /back does not answer", "MySQL disappeared")
 	p.frame("whatif-2-" + p.String())
 	p.Keys("enter")

@@ -73,7 +73,7 @@ func TestPromote(t *testing.T) {
 				return live.Preflight{}, errors.New("read the folder: no permission")
 			}
 			p.Keys("ctrl+k", "3")
-			p.See("Cannot list the destinations", "Press r to retry")
+			p.See("Cannot list the environments", "Press r to retry")
 			p.foresees = func(context.Context, string) (live.Preflight, error) { return looks(), nil }
 			p.Keys("r")
 			keep("places")
@@ -100,7 +100,7 @@ func TestPromoteInFrench(t *testing.T) {
 	}, &m)
 
 	d.Keys("ctrl+k", "3")
-	d.See("Destinations", "Plan : 5 étapes",
+	d.See("Environnements", "Plan : 5 étapes",
 		"+ créer la machine /front (VM)  nouvelle", "le secret cloud.key n'existe pas")
 
 	for _, english := range []string{"wanted", "there", "Enter", "handler"} {
@@ -164,12 +164,12 @@ func TestDriftInPromote(t *testing.T) {
 
 	p.Keys("ctrl+k", "3")
 	p.WaitRest()
-	p.See("Changed by others", "/back: size is t3.nano, not t3.large",
+	p.See("Changed outside Roboconf", "/back: size is t3.nano, not t3.large",
 		"/front: machine is stopped, not running", "Press d")
 	p.Keys("d")
 	p.See("Which change?")
 	p.Keys("2")
-	p.See("Repair the machine", "Replace the machine by a new one", "Ignore it for now")
+	p.See("Repair the machine", "Replace the machine with a new one", "Ignore it for now")
 	p.Keys("r")
 	p.WaitRest()
 	p.Miss("/front: machine is stopped")
@@ -177,7 +177,7 @@ func TestDriftInPromote(t *testing.T) {
 	p.See("Replace the machine /back?", "Everything on it is undeployed")
 	p.Keys("esc", "d", "a")
 	p.WaitRest()
-	p.Miss("Changed by others")
+	p.Miss("Changed outside Roboconf")
 	if want := []string{"repair /front", "accept /back"}; !slices.Equal(p.lab.Choices, want) {
 		t.Errorf("done: %q, want %q", p.lab.Choices, want)
 	}

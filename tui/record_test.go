@@ -94,7 +94,7 @@ func (p *driver) looksAround() {
 func (p *driver) goesOnFromTheTrace() {
 	p.choose("/back/mysql")
 	p.Keys("s")
-	p.See("Go on from", "the file of the trace stays as it is")
+	p.See("Continue from", "the trace file is not changed")
 	p.frame("record-3-" + p.String())
 	p.Keys("enter")
 	p.WaitRest()

@@ -92,7 +92,7 @@ func (rc *runController) remedyLines(fix whatif.Fix) []overlay.Line {
 	}
 
 	return append(lines, overlay.Line{
-		Text: i18n.Textf("Tried in a simulation: it is started after %s.", formatDuration(fix.After)),
+		Text: i18n.Textf("In a simulation, the instance started after %s.", formatDuration(fix.After)),
 		Off:  true,
 	})
 }
@@ -169,7 +169,7 @@ func (rc *runController) executeUndoable(title i18n.Text, steps []scenario.Step)
 	sim := rc.sim
 	undo := func() {
 		if rc.run != run {
-			rc.message = pane.ShowStatus{Text: "another run is shown than the one that was asked", Problem: true}
+			rc.message = pane.ShowStatus{Text: "this answer is about a different run", Problem: true}
 			return
 		}
 
@@ -183,7 +183,7 @@ func (rc *runController) executeUndoable(title i18n.Text, steps []scenario.Step)
 	if sim != nil {
 		undo = func() {
 			if rc.sim != sim {
-				rc.message = pane.ShowStatus{Text: "another run is shown than the one that was asked", Problem: true}
+				rc.message = pane.ShowStatus{Text: "this answer is about a different run", Problem: true}
 				return
 			}
 
@@ -199,7 +199,7 @@ func (rc *runController) executeUndoable(title i18n.Text, steps []scenario.Step)
 		return
 	}
 
-	rc.message = pane.ShowStatus{Text: i18n.Textf("on its way: %s", title)}
+	rc.message = pane.ShowStatus{Text: i18n.Textf("in progress: %s", title)}
 	if sim != nil || len(undoOps(before, steps)) > 0 { // healing a machine cannot be undone
 		rc.edits.pushUndoStep(&undoStep{title: title, undo: undo})
 		rc.message.Text = i18n.Textf("%s; ^K u undoes it", rc.message.Text)

@@ -33,7 +33,7 @@ func (p *driver) startsWhatIsMissing() {
 	p.choose("/app1/tomcat/guestbook")
 	p.Keys("w")
 	p.See("The smallest fix", "Start /back/mysql",
-		"because /back/mysql could provide MySQL, but it is stopped", "it is started after")
+		"because /back/mysql could provide MySQL, but it is stopped", "the instance started after")
 	p.frame("cure-1-" + p.String())
 	p.Keys("d")
 	p.WaitRest()

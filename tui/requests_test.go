@@ -86,7 +86,7 @@ func TestFailedPlanOfASimulation(t *testing.T) {
 	p.WaitRest()
 	p.write(instances, strings.Replace(p.read(instances), "count: 2", "count: 3", 1))
 	p.Keys("f5")
-	p.See("demandé : ", " sur 13")
+	p.See("demande envoyée", " sur 13")
 	p.WaitRest()
 	p.See("échec de start sur /app3/tomcat : ")
 }

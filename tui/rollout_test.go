@@ -188,5 +188,5 @@ func TestPhasesInPromote(t *testing.T) {
 	p.Keys("ctrl+k", "3")
 	p.See("1  upgrade", "/last; watch 2m", "more: PgDn")
 	p.Keys("pgdown")
-	p.See("Instances that serve:", "  old  6")
+	p.See("Instances in service:", "  old  6")
 }

@@ -114,7 +114,7 @@ func (rc *runController) restartNext(r *serviceRestart) {
 	total := len(r.intent.Paths)
 	rc.restart = nil
 	rc.message = pane.ShowStatus{
-		Text: i18n.Textf("restarting %s: copy %d of %d", r.intent.Service, total-len(r.Waiting), total),
+		Text: i18n.Textf("restarting %s: replica %d of %d", r.intent.Service, total-len(r.Waiting), total),
 	}
 	rc.run.Confirm(rc.labConfig.Environment)
 	defer rc.run.Confirm("")
@@ -142,7 +142,7 @@ func (rc *runController) continueRestart() {
 	case len(r.Waiting) > 0:
 		rc.restartNext(r)
 	default:
-		rc.message = pane.ShowStatus{Text: i18n.Textf("restarted the copies of %s", r.intent.Service)}
+		rc.message = pane.ShowStatus{Text: i18n.Textf("restarted the replicas of %s", r.intent.Service)}
 		rc.endRestart(r)
 	}
 }

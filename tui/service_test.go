@@ -75,7 +75,7 @@ func TestCopiesRestartInTurn(t *testing.T) {
 
 		p.hear()
 		p.hear()
-		p.See(map[bool]string{false: "restarted the copies of tomcat", true: "not restarted: /app2/tomcat"}[fails])
+		p.See(map[bool]string{false: "restarted the replicas of tomcat", true: "not restarted: /app2/tomcat"}[fails])
 		if fails != (len(p.lab.Done) == 1) {
 			t.Errorf("requested %q", p.lab.Done)
 		}
@@ -89,7 +89,7 @@ func TestRestartNamesTheCopiesThatItLeavesOut(t *testing.T) {
 	p.Keys("S")
 	p.hear()
 	p.See("not restarted: /app2/tomcat")
-	p.Miss("restarted the copies")
+	p.Miss("restarted the replicas")
 }
 
 func TestAnotherFailureDoesNotHurryARestart(t *testing.T) {

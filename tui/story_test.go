@@ -125,7 +125,7 @@ func (p *driver) addsAMachineWhileItRuns() {
 	before := p.recipes("/front/haproxy", "update")
 	p.choose("/app2")
 	p.Keys("a")
-	p.See("Add a copy of /app2", "app3")
+	p.See("Add a replica of /app2", "app3")
 	p.frame("5-copy")
 	p.Keys("enter")
 	p.See("app3")

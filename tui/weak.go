@@ -78,7 +78,7 @@ func (wp *weakPointController) handleIntent(intent pane.Intent) bool {
 		wp.playLoss(i.Loss)
 
 	case weakpoints.PlayOnPage:
-		wp.askForPage(i.Loss, "Which page do visitors request?")
+		wp.askForPage(i.Loss, "Which page do users request?")
 
 	case weakpoints.NextDestination:
 		places := append([]string{""}, config.Names(wp.snap.FS, config.Environments)...)

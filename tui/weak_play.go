@@ -27,9 +27,9 @@ func (wp *weakPointController) whyCannotPlay() i18n.Text {
 	case v == nil:
 		return pane.NothingRuns
 	case wp.runs.inEnvironment(), wp.environment != "", v.Past != nil, v.Record != "":
-		return "faults are only played in the present of a lab or a simulation"
+		return "faults can only be played in a running lab or simulation"
 	case v.Behind:
-		return "it is not applied yet; press F5 to apply your changes"
+		return "your changes are not applied yet; press F5"
 	case wp.playing || len(v.Faults) > 0 || countInstances(v).started < len(v.Statuses):
 		return "everything must be started first, without a fault"
 	}
@@ -116,7 +116,7 @@ func (wp *weakPointController) playInLab(l weak.Loss, begin, end []scenario.Step
 	rc.jobs.start(i18n.Raw("GET "+url), get, func(err error) {
 		if err != nil {
 			wp.message = errorStatus(i18n.Errorf("requests fail even without a fault: %s", err))
-			wp.askForPage(l, "This page fails. Which one do visitors request?")
+			wp.askForPage(l, "This page fails. Which one do users request?")
 		}
 
 		if err != nil || rc.run != run {

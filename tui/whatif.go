@@ -108,7 +108,7 @@ func (rc *runController) experimentsFor(path string) []experiment {
 			nil,
 		},
 		{
-			"s", i18n.Textf("%s is ten times slower, and starts again", path),
+			"s", i18n.Textf("%s restarts, ten times slower", path),
 			pane.FirstReason(noMachineOff, stopOff),
 			[]scenario.Step{
 				scenario.Break{Fault: fault.Slow{Path: path, Factor: 10}},
@@ -124,7 +124,7 @@ func (rc *runController) experimentsFor(path string) []experiment {
 			remove,
 			func() { rc.edits.deleteInstance(pane.DeleteInstance{Path: path}) },
 		},
-		{"a", i18n.Textf("There is one more: %s", name), addOff, addSteps, func() {
+		{"a", i18n.Textf("One more replica is added: %s", name), addOff, addSteps, func() {
 			rc.edits.copyInstance(pane.CopyInstance{Path: path, Name: name})
 		}},
 	}
@@ -139,7 +139,7 @@ func (rc *runController) addReplicaSteps(
 
 	declared := model.Find(v.App.Instances, path)
 	if declared == nil {
-		return name, nil, "no file declares it"
+		return name, nil, "no file declares this instance"
 	}
 
 	replica := *declared
@@ -164,7 +164,7 @@ func (rc *runController) whyCannotExperiment() i18n.Text {
 	}
 
 	if _, there := rc.currentView().Status(rc.selection.Instance); !there {
-		return "the run does not have it"
+		return "this instance is not part of the run"
 	}
 
 	return ""
@@ -175,7 +175,7 @@ func (rc *runController) chooseExperiment() {
 	c := pane.Choose{
 		Title: "What if?",
 		Again: "v",
-		Lines: []i18n.Text{"It is tried in a simulation first. Nothing happens to the run."},
+		Lines: []i18n.Text{"The change is simulated first. The current run is not affected."},
 	}
 
 	for _, e := range rc.experimentsFor(rc.selection.Instance) {
@@ -193,7 +193,7 @@ func (rc *runController) tryExperiment(e experiment) {
 	snap := rc.snap
 	var changedWorld session.World
 	var o whatif.Outcome
-	rc.jobs.start("trying it in a simulation", func(ctx context.Context, _ func(i18n.Text)) error {
+	rc.jobs.start("simulating the change", func(ctx context.Context, _ func(i18n.Text)) error {
 		changedWorld = newTrial()
 		o = whatif.Try(newTrial(), changedWorld, e.steps, weak.Guide(snap.FS, snap.Result))
 		return ctx.Err()
@@ -225,7 +225,7 @@ func (rc *runController) showOutcome(e experiment, v *live.View, changedWorld se
 	}
 
 	options := []pane.Action{
-		newAction("whatif.leave", "n", "Leave it", "", func() {}),
+		newAction("whatif.leave", "n", "Discard it", "", func() {}),
 		newAction("whatif.do", "d", "Apply it", applyOff, apply),
 	}
 
@@ -234,7 +234,7 @@ func (rc *runController) showOutcome(e experiment, v *live.View, changedWorld se
 			name := i18n.Textf("what if, from %s: %s", pane.FormatClock(v.Now), e.title)
 			rc.addBranch(rc.sim.Branch(changedWorld, v.App), name)
 		}
-		look := newAction("whatif.look", "g", "Go into that simulation; this one is kept", applyOff, enter)
+		look := newAction("whatif.look", "g", "Switch to that simulation; this one is kept", applyOff, enter)
 		options = append(options, look)
 	}
 
@@ -256,10 +256,10 @@ func (rc *runController) describeOutcome(v *live.View, o whatif.Outcome) []i18n.
 
 	started := countInstances(v).started
 
-	summary := i18n.Text("Now %d of %d are started, then %d of %d; it is over after %s.")
+	summary := i18n.Text("Started now: %d of %d. Afterwards: %d of %d. It takes %s.")
 	duration := o.Lasts
 	if !o.Settled {
-		summary = "Now %d of %d are started, then %d of %d; it still goes on after %s."
+		summary = "Started now: %d of %d. Afterwards: %d of %d. It is not over after %s."
 		duration = whatif.Longest
 	}
 

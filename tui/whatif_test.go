@@ -25,5 +25,5 @@ func TestWhatIfHasTheRulesOfTheLab(t *testing.T) {
 	p.hear()
 	p.choose("/app1/tomcat")
 	p.Keys("ctrl+k", "v", "k")
-	p.See("What if? Machine /app1 is killed", "Now 10 of 10 are started, then 10 of 10")
+	p.See("What if? Machine /app1 is killed", "Started now: 10 of 10. Afterwards: 10 of 10")
 }

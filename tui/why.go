@@ -58,7 +58,7 @@ func (rc *runController) explanationLines(path string) []overlay.Line {
 	}
 
 	if pane.JobRetries(s) {
-		lines = append(lines, overlay.Line{Text: i18n.Textf("the try before: %s", failureMessage(s).Text)})
+		lines = append(lines, overlay.Line{Text: i18n.Textf("previous attempt: %s", failureMessage(s).Text)})
 	}
 	if explain.NeededUpgrade(s) != message.UpToDate && rc.shouldOfferReload(v) {
 		lines = append(lines, overlay.Line{

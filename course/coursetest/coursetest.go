@@ -106,7 +106,7 @@ func Mistakes(e *course.Exercise) []Instruction {
 		press("h"), see("Indice 1"), press("home"),
 		press("enter"), []Instruction{{Paste, "VM {\n\tinstaler: target\n\tchildren: Wbe;\n"}},
 		press("f5"), see("impossible d'exécuter"),
-		press("ctrl+k", "j", "r"), see("c'est le début"),
+		press("ctrl+k", "j", "r"), see("réinitialisé"),
 	)
 
 	if e.Engine {

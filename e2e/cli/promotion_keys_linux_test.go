@@ -34,7 +34,7 @@ func TestPromotionByKeys(t *testing.T) {
 		term.Shows(then...)
 	}
 	press("\x0b", "Go to the commands") // ^K
-	press("3", "+ Add a destination")
+	press("3", "+ Add an environment")
 	press("a", "Amazon EC2")
 	press("2", "Amazon EC2") // only its name has one
 	press("\r", "eu-west-1", "t3.small", "4 machines: ", "USD an hour", "destroyed 8h after", "[ Add it and show")
@@ -67,9 +67,9 @@ func TestPromotionByKeys(t *testing.T) {
 		t.Errorf("left in the cloud: %q", left)
 	}
 	term.Press("D")
-	term.Shows("Remove the destination staging?")
+	term.Shows("Remove the environment staging?")
 	term.Press("y")
-	term.Shows("removed the destination staging")
+	term.Shows("removed the environment staging")
 	if left := environment.List(l.dir); left != nil {
 		t.Errorf("environments: %q", left)
 	}

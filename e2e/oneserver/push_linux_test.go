@@ -123,7 +123,7 @@ func (p project) promote(account *ec2test.Account) string {
 
 	press("\x1b[15~", "Lab: containers") // F5
 	press("l", "●2/2", "applied")
-	press("\x0b3", "+ Add a destination") // ^K
+	press("\x0b3", "+ Add an environment") // ^K
 	press("a", "Amazon EC2")
 	press("ec2\r", "23.64 USD a month", "powers off 8h after", "open to every address")
 	press("\x1b[F\r", "staging: one server", "Press Enter") // End: neither domain nor backups

@@ -70,7 +70,7 @@ func TestFromNothingToARollbackByKeys(t *testing.T) {
 	u.press("^S", "saved app.py: restarted")
 	u.visit("42")
 
-	u.press("^K 3", "+ Add a destination")
+	u.press("^K 3", "+ Add an environment")
 	u.press("a", "a container engine")
 	u.press("Enter", "It never expires")
 	u.press("Enter", "create machine /haproxy", "Enter: deploy")

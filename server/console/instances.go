@@ -252,6 +252,6 @@ func (p presenter) instanceActions(s manager.Status) []api.Act {
 		p.operationAction("Stop", request(lifecycle.DeployedStopped), warnStop, unstoppable),
 		p.operationAction("Restart", manager.Restart{Path: s.Path}, warnRestart, unstoppable),
 		p.operationAction("Undeploy", undeploy, warnDelete, explain.NotDeployed(s.State)),
-		p.operationAction("Deploy and start all below", manager.DeployAndStart{Path: s.Path}, "", ""),
+		p.operationAction("Deploy and start with children", manager.DeployAndStart{Path: s.Path}, "", ""),
 	}
 }

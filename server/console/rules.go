@@ -19,7 +19,7 @@ func (p presenter) automationPage(a manager.Automation) []api.Section {
 	case len(a.Rules) == 0:
 		rules.Note = p.Translate("The application has no rules.")
 	case a.Frozen:
-		rules.Acts = []api.Act{p.operationAction("Let rules run again", manager.SetRule{Do: manager.Thaw}, "", "")}
+		rules.Acts = []api.Act{p.operationAction("Unfreeze the rules", manager.SetRule{Do: manager.Thaw}, "", "")}
 	default:
 		rules.Acts = []api.Act{p.operationAction("Freeze all rules", manager.SetRule{Do: manager.Freeze}, "", "")}
 	}
@@ -41,7 +41,7 @@ func sectionOf[T any](title string, objects []T, card func(T) api.Card) api.Sect
 }
 
 func (p presenter) alarmCard(text i18n.Text) api.Card {
-	return api.Card{Title: p.Translate(text), Badges: []api.Badge{p.badge(api.ToneFailed, "alarm")}}
+	return api.Card{Title: p.Translate(text), Badges: []api.Badge{p.badge(api.ToneFailed, "alert")}}
 }
 
 // ruleCard returns the card for a rule. frozen is set while all rules are frozen.
@@ -142,7 +142,7 @@ func (p presenter) jobCard(j manager.JobStatus) api.Card {
 func (p presenter) commandCard(c manager.CommandStatus) api.Card {
 	state := api.Badge{Tone: api.ToneBusy, Label: sanitize.Plain(c.Line)}
 	if c.Started.IsZero() {
-		state = p.badge(api.ToneWaiting, "waits for its turn")
+		state = p.badge(api.ToneWaiting, "waiting for its turn")
 	}
 
 	return api.Card{

@@ -130,7 +130,7 @@ func (r *Report) Notes(l Loss) (lines []i18n.Text) {
 
 	if l.Split {
 		lines = append(lines,
-			"no failover: the copies do not replicate, so consumers switch to different data; keep one, with backups")
+			"no failover: the instances do not replicate, so consumers switch to different data; keep one, with backups")
 	}
 
 	if l.OnceAccepted != nil {
@@ -174,20 +174,20 @@ func (r *Report) Explain(g Guess) i18n.Text {
 	case GuessEntry:
 		return i18n.Textf("no port is published, so traffic enters at %s", strings.Join(r.Entries, ", "))
 	case GuessNeeded:
-		return "each request needs all that is imported, also a cache or a queue"
+		return "each request needs every imported service, even a cache or a queue"
 	case GuessUnneeded:
-		return "no request needs a service that no mandatory import leads to"
+		return "requests only need the services that mandatory imports lead to"
 	case GuessHost:
 		return "each request needs the hosts that an environment or a command names"
 	case GuessCallers:
-		return "effect unknown: no line leads from the visitors to the service, but code may call it; " +
-			"m in the picture connects it"
+		return "effect unknown: no connection leads from users to the service, but code may call it; " +
+			"m in the diagram connects it"
 	case GuessStateless:
 		return "services without a note on data write no files that matter"
 	case GuessUnsaved:
 		return "settings outside of the model are not read; by default, the server does not save each write"
 	case GuessReplicas:
-		return "copies that import from each other have the same data"
+		return "replicas that import from each other have the same data"
 	}
 
 	return "name, image or recipe suggest that the service has data"

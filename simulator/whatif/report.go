@@ -73,7 +73,7 @@ func (o Outcome) Endings() (lines []i18n.Text) {
 	}
 
 	for _, alarm := range o.Alarms {
-		lines = append(lines, i18n.Textf("alarm: %s", alarm))
+		lines = append(lines, i18n.Textf("alert: %s", alarm))
 	}
 
 	return lines

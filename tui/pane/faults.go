@@ -37,7 +37,7 @@ func BreakMachine(path string) Choose {
 func BreakBroker() Intent {
 	return Choose{Title: "Faults of the broker", Options: []Action{
 		faultOption("r", "Restart it", fault.RestartBroker{}),
-		faultOption("w", "Stop it for half a minute", fault.RestartBroker{Away: 30 * time.Second}),
+		faultOption("w", "Stop it for 30 seconds", fault.RestartBroker{Away: 30 * time.Second}),
 		faultOption("t", "Stop it", fault.StopBroker{}),
 		faultOption("s", "Start it", fault.StartBroker{}),
 	}}

@@ -65,5 +65,5 @@ func ServingTable(t *theme.Theme, r api.Rehearsal, width int) []string {
 		return nil
 	}
 
-	return append([]string{"", t.Translate("Instances that serve:")}, rows...)
+	return append([]string{"", t.Translate("Instances in service:")}, rows...)
 }

@@ -54,7 +54,7 @@ func (t Target) Actions(id string) []Action {
 		newAction("why", "w", "Explain its state", "", Explain{Path: t.Path}),
 		newAction("start", "s", "Start", explain.NotStartable(s.State), request(lifecycle.DeployedStarted)),
 		newAction("stop", "t", "Stop", explain.NotStoppable(s.State, s.Machine), request(lifecycle.DeployedStopped)),
-		newAction("deploy", "d", "Deploy and start all below", "", Operate{Op: manager.DeployAndStart{Path: t.Path}}),
+		newAction("deploy", "d", "Deploy and start with children", "", Operate{Op: manager.DeployAndStart{Path: t.Path}}),
 		newAction("undeploy", "u", "Undeploy", explain.NotDeployed(s.State), undeploy),
 		newAction("restart", "S", "Restart", explain.NotStoppable(s.State, s.Machine),
 			Operate{Op: manager.Restart{Path: t.Path}}),
@@ -158,7 +158,7 @@ func (t Target) whyCannotBrowse() i18n.Text {
 	case t.View.Address() != "":
 		return ""
 	case t.View != nil && len(t.View.Served(t.Path)) == 0:
-		return "it exports no port"
+		return "this instance exports no port"
 	}
 
 	return t.whyNoMachine()

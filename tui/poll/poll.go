@@ -118,9 +118,9 @@ func (r Result) Words() i18n.Text {
 	case r.Late > 0 && r.Late == r.Failed:
 		return i18n.Textf("%d of %d requests had no answer within %.0f s", r.Late, r.Requests, requestTimeout.Seconds())
 	case r.Lasting:
-		return i18n.Textf("%d of %d requests failed, up to the last one", r.Failed, r.Requests)
+		return i18n.Textf("%d of %d requests failed, and the page did not recover", r.Failed, r.Requests)
 	case r.Failed > 0:
-		return i18n.Textf("%d of %d requests failed, during %.1f s", r.Failed, r.Requests, r.Outage.Seconds())
+		return i18n.Textf("%d of %d requests failed, over %.1f s", r.Failed, r.Requests, r.Outage.Seconds())
 	}
 
 	return i18n.Textf("none of %d requests failed; the slowest took %.1f s", r.Requests, r.Slowest.Seconds())

@@ -12,8 +12,8 @@ import (
 func TestOutageIsMeasured(t *testing.T) {
 	for end, want := range map[time.Duration]string{
 		0:               "none of 25 requests failed; the slowest took 0.0 s",
-		3 * time.Second: "10 of 25 requests failed, during 2.0 s",
-		time.Hour:       "20 of 25 requests failed, up to the last one",
+		3 * time.Second: "10 of 25 requests failed, over 2.0 s",
+		time.Hour:       "20 of 25 requests failed, and the page did not recover",
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()

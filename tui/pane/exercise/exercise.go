@@ -193,7 +193,7 @@ func (p *Pane) Actions() []pane.Action {
 	}
 
 	return append([]pane.Action{
-		{ID: "exercise.begin", Key: "enter", Title: "Go to the text", Main: true, Do: p.goToEditor},
+		{ID: "exercise.begin", Key: "enter", Title: "Go to the editor", Main: true, Do: p.goToEditor},
 		{ID: "exercise.hint", Key: "h", Title: "Hint", Off: all, Main: true, Do: func() []pane.Intent {
 			p.hintsShown++
 			p.scrollToPart = p.hintsShown

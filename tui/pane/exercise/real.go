@@ -66,7 +66,7 @@ func (p *Pane) noEngineRows(width int, t *theme.Theme) (rows []row) {
 func (p *Pane) webPage() (i18n.Text, theme.Role) {
 	switch r := p.observed.Real; {
 	case r == nil:
-		return "Only containers count here. Shift+F5 ends this run.", theme.Warning
+		return "Only containers count here. Shift+F5 stops this run.", theme.Warning
 	case r.Page.Waiting:
 		return "waiting for a response...", theme.Warning
 	case r.Page.Text == "":

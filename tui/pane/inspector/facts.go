@@ -101,7 +101,7 @@ func (p *Pane) addRolloutFacts(s manager.Status) {
 	}
 
 	if machine, _ := p.view.Status(p.view.MachineOf(s.Path)); machine.Surge {
-		p.addFact("surge", "temporary copy", theme.Link)
+		p.addFact("surge", "temporary replica", theme.Link)
 	}
 }
 

@@ -144,7 +144,7 @@ func (p *Pane) target() pane.Target {
 	case p.view == nil:
 		t.Off = pane.NothingRuns
 	case !there:
-		t.Off = "it is not applied yet; press F5 to apply your changes"
+		t.Off = "your changes are not applied yet; press F5"
 	}
 
 	return t
@@ -159,7 +159,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	}
 
 	if len(p.rows) == 0 {
-		widget.Empty(g, f.Theme, "No instance is selected.", "Select one in the tree or in the picture.")
+		widget.Empty(g, f.Theme, "No instance is selected.", "Select one in the list or in the diagram.")
 		return
 	}
 

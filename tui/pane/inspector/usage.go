@@ -31,7 +31,7 @@ func (p *Pane) addUsage(s manager.Status) {
 			}
 		}
 
-		p.addHeading("[[heading]]All copies")
+		p.addHeading("[[heading]]All replicas")
 		p.addFigures(members)
 	}
 }

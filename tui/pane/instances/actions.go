@@ -28,7 +28,7 @@ func (p *Pane) Actions() []pane.Action {
 		{
 			ID:    "instances.add",
 			Key:   "a",
-			Title: "Add a copy",
+			Title: "Add a replica",
 			Off:   p.noDeclarationReason(r, text),
 			Do:    func() []pane.Intent { return p.askCopyName(r) },
 		},
@@ -95,7 +95,7 @@ func (p *Pane) selectedRow() (row, i18n.Text) {
 	case p.view == nil:
 		return r, pane.NothingRuns
 	case r.unapplied && (!r.isService || r.measuredInstances()[0].unapplied):
-		return r, "it is not applied yet; press F5 to apply your changes"
+		return r, "your changes are not applied yet; press F5"
 	}
 
 	return r, ""
@@ -112,7 +112,7 @@ func (p *Pane) noDeclarationReason(r row, noSelection i18n.Text) i18n.Text {
 	}
 
 	if in := model.Find(p.app.Instances, r.path); in == nil || in.File == "" {
-		return "no file declares it"
+		return "no file declares this instance"
 	}
 
 	return ""
@@ -127,7 +127,7 @@ func (p *Pane) openDeclaration(r row) []pane.Intent {
 // askCopyName asks for the name of a copy of an instance, and suggests one.
 func (p *Pane) askCopyName(r row) []pane.Intent {
 	return []pane.Intent{pane.Ask{
-		Title: i18n.Textf("Add a copy of %s", r.path),
+		Title: i18n.Textf("Add a replica of %s", r.path),
 		Hint:  "name of the new instance",
 		Text:  p.UnusedName(r.path),
 		Then: func(name string) []pane.Intent {

@@ -19,7 +19,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 
 	if len(p.rows) == 0 {
 		widget.Empty(g, f.Theme, "There are no instances.",
-			"Declare one in a file in instances/: instance of NAME { name: one; }")
+			"Press ^K C to add a component, or declare an instance in a file in instances/.")
 		return
 	}
 

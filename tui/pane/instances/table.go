@@ -279,7 +279,7 @@ func (p *Pane) figuresOf(instances []*row) (cells [figureColumns]span) {
 // unappliedWord returns the word that is shown as the state of an instance that exists only in the files.
 func (p *Pane) unappliedWord() i18n.Text {
 	if p.view != nil && p.view.Building {
-		return "waits for the build"
+		return "waiting for the build"
 	}
 	return "new: press F5 to add it"
 }

@@ -162,10 +162,10 @@ func (p *Pane) readingActions(off i18n.Text) []pane.Action {
 		{ID: "logs.next-error", Key: "n", Title: "Next error", Brief: "[[key]]error", Off: off, Do: jump(1)},
 		{ID: "logs.previous-error", Key: "N", Title: "Previous error", Off: off, Do: jump(-1)},
 		{ID: "logs.wrap", Key: "w", Title: p.WrapTitle(), Brief: "[[key]]wrap", Off: off, Do: do(p.ToggleWrap)},
-		{ID: "logs.left", Key: "left", Title: "Scroll the lines back", Off: off, Do: do(func() {
+		{ID: "logs.left", Key: "left", Title: "Scroll towards the start of the lines", Off: off, Do: do(func() {
 			p.scrollX = max(p.scrollX-horizontalScrollStep, 0)
 		})},
-		{ID: "logs.right", Key: "right", Title: "Scroll the lines sideways", Off: off, Do: do(func() {
+		{ID: "logs.right", Key: "right", Title: "Scroll towards the end of the lines", Off: off, Do: do(func() {
 			if p.hasCutLines {
 				p.scrollX += horizontalScrollStep
 			}

@@ -121,5 +121,5 @@ func (p *Pane) nextError(step int) []pane.Intent {
 		}
 	}
 
-	return []pane.Intent{pane.ShowStatus{Text: "these lines have no error"}}
+	return []pane.Intent{pane.ShowStatus{Text: "there is no error in these lines"}}
 }

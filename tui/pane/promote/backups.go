@@ -51,7 +51,7 @@ func (p *Pane) backupKeyAction() pane.Action {
 		Do:    emit(ShowBackupKey{}),
 	}
 	if b := p.backups.Status; b == nil || b.Place == "" || !p.isOpenSelected() {
-		a.Off = "it is no open environment with backups"
+		a.Off = "select an open environment that has backups"
 	}
 	return a
 }

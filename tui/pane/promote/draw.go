@@ -40,13 +40,13 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		widget.Empty(g, t, p.listError(), "Press r to retry.")
 		return
 	case !p.loaded && p.loading:
-		widget.Empty(g, t, "Looking for destinations...", "")
+		widget.Empty(g, t, "Looking for environments...", "")
 		return
 	case !p.loaded:
-		widget.Empty(g, t, "The destinations are not listed yet.", "Press r to list them.")
+		widget.Empty(g, t, "The environments are not listed yet.", "Press r to list them.")
 		return
 	case len(p.preflight.Destinations) == 0 && !p.canSetUp:
-		widget.Empty(g, t, "No destination is available.", "Press F5 to run a simulation.")
+		widget.Empty(g, t, "No environment is available.", "Press F5 to run a simulation.")
 		return
 	}
 
@@ -71,9 +71,9 @@ func (p *Pane) drawDestinations(g *cell.Grid, f pane.Frame, brief bool) int {
 	t := f.Theme
 	w, _ := g.Size()
 
-	var title i18n.Text = "Destinations"
+	var title i18n.Text = "Environments"
 	if p.loading {
-		title = "Looking for destinations..."
+		title = "Looking for environments..."
 	}
 
 	g.Put(1, 0, t.Translate(title), t.Style(theme.Strong))
@@ -117,7 +117,7 @@ func (p *Pane) drawDestinations(g *cell.Grid, f pane.Frame, brief bool) int {
 	dest, _ := p.selectedDestination()
 	if dest.Unknown != "" {
 		y = drawParagraph(g, t, 1,
-			y, i18n.Textf("It is not known whether it is deployed: %s", dest.Unknown), theme.Warning)
+			y, i18n.Textf("Cannot tell whether it is deployed: %s", dest.Unknown), theme.Warning)
 	}
 
 	y = drawRequirements(g, t, y, "Requirements", dest.Needs, brief)
@@ -195,7 +195,7 @@ func (p *Pane) listError() i18n.Text {
 	if p.invalid {
 		reason = "fix the severe problems first"
 	}
-	return i18n.Textf("Cannot list the destinations: %s", reason)
+	return i18n.Textf("Cannot list the environments: %s", reason)
 }
 
 // isExplainedByListError reports whether listError already says why a destination has no plan.

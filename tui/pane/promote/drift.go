@@ -33,13 +33,13 @@ func describeDrift(d live.Drift) i18n.Text {
 // drawDrifts draws the changes that were made outside of Roboconf. It returns the next free line.
 func (p *Pane) drawDrifts(g *cell.Grid, t *theme.Theme, y int) int {
 	if p.drifted.Err != nil {
-		return drawParagraph(g, t, 1, y, i18n.Textf("What others changed is unknown: %s", p.drifted.Err), theme.Warning)
+		return drawParagraph(g, t, 1, y, i18n.Textf("Cannot check for external changes: %s", p.drifted.Err), theme.Warning)
 	}
 	if len(p.drifted.List) == 0 {
 		return y
 	}
 
-	g.Put(1, y, t.Translate("Changed by others"), t.Style(theme.Strong))
+	g.Put(1, y, t.Translate("Changed outside Roboconf"), t.Style(theme.Strong))
 	y++
 	for _, d := range p.drifted.List {
 		x := drawCheckMark(g, t, 1, y, false)
@@ -53,10 +53,10 @@ func (p *Pane) drawDrifts(g *cell.Grid, t *theme.Theme, y int) int {
 func (p *Pane) driftAction() pane.Action {
 	off := p.busyReason
 	if len(p.drifted.List) == 0 || !p.isOpenSelected() {
-		off = "nobody changed a machine"
+		off = "no machine was changed outside Roboconf"
 	}
 
-	return pane.Action{ID: "promote.drift", Key: "d", Title: "Changes by others", Off: off, Do: func() []pane.Intent {
+	return pane.Action{ID: "promote.drift", Key: "d", Title: "External changes", Off: off, Do: func() []pane.Intent {
 		if len(p.drifted.List) == 1 {
 			return p.askResolution(p.drifted.List[0])
 		}
@@ -97,7 +97,7 @@ func (p *Pane) askResolution(d live.Drift) []pane.Intent {
 
 		case live.Replace:
 			a.Key = "n"
-			a.Title = "Replace the machine by a new one"
+			a.Title = "Replace the machine with a new one"
 
 			a.Do = func() []pane.Intent {
 				return []pane.Intent{pane.Confirm{

@@ -29,10 +29,10 @@ type (
 // in a terminal that cannot set up environments.
 const (
 	AddID             = "destination.add"
-	NoSetup i18n.Text = "destinations cannot be changed here"
+	NoSetup i18n.Text = "environments cannot be changed here"
 )
 
-const addTitle i18n.Text = "Add a destination"
+const addTitle i18n.Text = "Add an environment"
 
 // WithSetup enables or disables the row and the keys that maintain environments. It returns p.
 func (p *Pane) WithSetup(on bool) *Pane {
@@ -86,9 +86,9 @@ func (p *Pane) environmentActions() []pane.Action {
 	return []pane.Action{
 		{ID: "promote.add", Key: "a", Title: addTitle, Off: off, Do: emit(pane.Act{ID: AddID}), Main: none},
 		{ID: "promote.edit", Key: "e", Title: "Edit its files", Off: other, Do: emit(Edit(name))},
-		{ID: "promote.remove", Key: "D", Title: "Remove the destination", Off: deployed, Do: emit(Remove(name))},
+		{ID: "promote.remove", Key: "D", Title: "Remove the environment", Off: deployed, Do: emit(Remove(name))},
 		{ID: "promote.clean", Key: "v", Title: "Remove its kept volumes", Off: kept, Do: emit(Clean(name))},
-		{ID: "promote.prices", Key: "p", Title: "Fetch its prices again", Off: other, Do: emit(FetchPrices(name))},
+		{ID: "promote.prices", Key: "p", Title: "Refresh its prices", Off: other, Do: emit(FetchPrices(name))},
 	}
 }
 

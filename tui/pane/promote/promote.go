@@ -493,7 +493,7 @@ func (p *Pane) deployDisabledReason() i18n.Text {
 	case p.loading && !p.isOpenSelected() && !dest.Unplanned:
 		return "the check is still running"
 	case !some:
-		return "there is no destination"
+		return "there is no environment to deploy to"
 	case dest.Unchecked(), dest.Unplanned: // it is checked when it is opened, and its plan needs a confirmation
 		return ""
 	case !dest.Ready() && (!mayHaveDeployment(dest) || dest.Off != ""):

@@ -37,8 +37,8 @@ func TestLooksAgain(t *testing.T) {
 
 	g := cell.New(80, 10)
 	for want, msg := range map[string]any{
-		"Looking for destinations...": RefreshDestinations{},
-		"Destinations":                DestinationsListed{Preflight: p.preflight.Preflight},
+		"Looking for environments...": RefreshDestinations{},
+		"Environments":                DestinationsListed{Preflight: p.preflight.Preflight},
 	} {
 		p.Update(msg)
 		p.Draw(g, pane.Frame{Theme: theme.Plain()})
@@ -49,7 +49,7 @@ func TestLooksAgain(t *testing.T) {
 	}
 }
 
-// Changes by others are told in French, too.
+// External changes are told in French, too.
 func TestDriftInFrench(t *testing.T) {
 	p := New()
 	p.Update(Opened{Destination: live.Destination{Title: "staging"}})
@@ -63,7 +63,7 @@ func TestDriftInFrench(t *testing.T) {
 	g := cell.New(120, 20)
 	p.Draw(g, pane.Frame{Theme: theme.Plain().WithLanguage(diag.French)})
 	for _, want := range []string{
-		"Modifié par d'autres", "/vm : machine disparue ; attendu : en marche",
+		"Modifié hors de Roboconf", "/vm : machine disparue ; attendu : en marche",
 		"/db : taille t3.nano ; attendu : t3.large", "Appuyez sur d",
 	} {
 		if text := g.Plain(); !strings.Contains(text, want) {
@@ -80,7 +80,7 @@ func TestBrokenFilesInFrench(t *testing.T) {
 	p.Update(Opened{Destination: live.Destination{Title: "prod", Off: i18n.Raw(err.Error())}, Planned: true})
 	p.Update(DestinationsListed{Err: err})
 
-	g := cell.New(80, 20)
+	g := cell.New(100, 20)
 	p.Draw(g, pane.Frame{Theme: theme.Plain().WithLanguage(diag.French)})
 	if text := g.Plain(); strings.Count(text, "problèmes graves") != 1 || strings.Contains(text, "severe") {
 		t.Errorf("the pane shows\n%s", text)

@@ -214,7 +214,7 @@ func (p *Pane) jobRow(t *theme.Theme, j manager.JobStatus) row {
 	if j.Suspended {
 		next = "the job is suspended"
 	} else if p.view.Silent {
-		next = "waits for the manager"
+		next = "waiting for the manager"
 	}
 
 	if j.Result.Ending == manager.CommandFailed {
@@ -231,7 +231,7 @@ func (p *Pane) commandRow(t *theme.Theme, c manager.CommandStatus) row {
 	out.what = t.Translate(c.RunBy())
 
 	if c.Started.IsZero() {
-		out.sign, out.note = t.Glyphs().Waiting, t.Translate("waits for its turn")
+		out.sign, out.note = t.Glyphs().Waiting, t.Translate("waiting for its turn")
 	}
 
 	return out

@@ -44,7 +44,7 @@ func (p *Pane) Note() i18n.Text {
 	case a.Frozen:
 		return "frozen"
 	case len(a.AlarmWords()) > 0:
-		return "alarm"
+		return "alert"
 	}
 	return ""
 }
@@ -111,7 +111,7 @@ func (p *Pane) Actions() []pane.Action {
 	case p.view == nil:
 		idle = pane.NothingRuns
 	case p.view.Past != nil:
-		idle = "this is the past; press Esc to return"
+		idle = "you are viewing the past; press Esc to return"
 	case p.view.Record != "":
 		idle = "this is a recorded run"
 	}
@@ -124,12 +124,12 @@ func (p *Pane) Actions() []pane.Action {
 		none = pane.FirstReason(idle, "select a rule first")
 	}
 	if len(rule.Asks) == 0 {
-		calm = pane.FirstReason(none, "it asks nothing")
+		calm = pane.FirstReason(none, "this command is not waiting for an answer")
 	}
 
 	eventless := none
 	if rule.Scale != nil {
-		eventless = pane.FirstReason(none, "it follows a value, not an event")
+		eventless = pane.FirstReason(none, "this rule tracks a value, not an event")
 	}
 
 	running, runs := p.selectedCommand()
@@ -150,7 +150,7 @@ func (p *Pane) Actions() []pane.Action {
 	freeze := i18n.Text("Freeze all rules")
 	frost := manager.Freeze
 	if p.automation().Frozen {
-		freeze = "Let rules run again"
+		freeze = "Unfreeze the rules"
 		frost = manager.Thaw
 	}
 

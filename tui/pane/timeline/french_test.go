@@ -72,7 +72,7 @@ func TestEventsBeforePaths(t *testing.T) {
 
 	g := cell.New(47, 2)
 	with(events).Draw(g, pane.Frame{Theme: theme.Plain().WithLanguage(diag.French)})
-	if want := "  9,0s  …guestbook    recette start : début\n 16,0s  /app2       ○ supprimée"; g.Plain() != want {
+	if want := "  9,0s  …guestbook    recette start lancée\n 16,0s  /app2       ○ supprimée"; g.Plain() != want {
 		t.Errorf("got\n%s\nwant\n%s", g.Plain(), want)
 	}
 }

@@ -491,7 +491,7 @@ func eventStyle(t *theme.Theme, e trace.Entry) (sign, word string, role theme.Ro
 
 var (
 	recipeEvents = map[string]i18n.Text{
-		trace.Began: "%s recipe began", trace.Ended: "%s recipe ended", trace.Failed: "%s recipe failed",
+		trace.Began: "running %s recipe", trace.Ended: "%s recipe finished", trace.Failed: "%s recipe failed",
 	}
 	kindNames = map[string]i18n.Text{
 		trace.Message:   "message",

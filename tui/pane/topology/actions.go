@@ -174,7 +174,7 @@ func (p *Pane) noOperationsReason() i18n.Text {
 	case p.view == nil:
 		return pane.NothingRuns
 	case !ok:
-		return "it is not applied yet; press F5 to apply your changes"
+		return "your changes are not applied yet; press F5"
 	default:
 		return ""
 	}
@@ -187,7 +187,7 @@ func (p *Pane) noDeclarationReason() i18n.Text {
 	}
 
 	if o, ok := p.selectedOrigin(); !ok || o.File == "" {
-		return "no file declares it"
+		return "no file declares this instance"
 	}
 
 	return ""

@@ -124,7 +124,7 @@ func (p *Pane) addInstance(parent, component string) []pane.Intent {
 
 func (p *Pane) addCopy() []pane.Intent {
 	cut := strings.LastIndexByte(p.selectedID, '/')
-	return p.askInstanceName(i18n.Textf("Add a copy of %s", p.selectedID),
+	return p.askInstanceName(i18n.Textf("Add a replica of %s", p.selectedID),
 		p.selectedID[:cut], p.selectedID[cut+1:], func(name string) pane.Intent {
 			return pane.CopyInstance{Path: p.selectedID, Name: name}
 		})

@@ -25,7 +25,7 @@ type line struct {
 func summaryLines(r *weak.Report) []i18n.Text {
 	lines := r.Totals()
 	for _, g := range r.Guesses {
-		lines = append(lines, i18n.Textf("guess: %s", r.Explain(g)))
+		lines = append(lines, i18n.Textf("assumption: %s", r.Explain(g)))
 	}
 	return lines
 }
@@ -38,7 +38,7 @@ func (p *Pane) emptyReason() i18n.Text {
 	case s.Report == nil:
 		return s.Failure
 	case len(s.Report.Losses) == 0:
-		return "Nothing can be lost yet. Add a service in the picture."
+		return "There is nothing to analyse yet. Add a service in the diagram."
 	}
 
 	return ""
@@ -134,7 +134,7 @@ func (p *Pane) lossDetails(l weak.Loss) (list []remark) {
 	}
 
 	for _, g := range l.Guesses {
-		add(theme.Muted, i18n.Textf("guess: %s", r.Explain(g)))
+		add(theme.Muted, i18n.Textf("assumption: %s", r.Explain(g)))
 	}
 
 	return list

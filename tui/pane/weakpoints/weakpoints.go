@@ -156,7 +156,7 @@ func (p *Pane) Actions() []pane.Action {
 		},
 		{ID: "weak.play", Key: "p", Title: "Play the fault", Off: play, Main: true, Do: intent(Play{l})},
 		{ID: "weak.page", Key: "P", Title: "Play it with another page", Off: play, Do: intent(PlayOnPage{l})},
-		{ID: "weak.place", Key: "e", Title: "Analyse elsewhere", Do: intent(NextDestination{})},
+		{ID: "weak.place", Key: "e", Title: "Analyse another environment", Do: intent(NextDestination{})},
 		{ID: "weak.leave", Key: "esc", Title: "Go to the picture", Do: intent(pane.Focus{Pane: "topology"})},
 	}
 }
@@ -167,7 +167,7 @@ func (s State) FixOff(fix *weak.Fix) i18n.Text {
 	case s.Stale || s.Fixing || s == State{}:
 		return Simulating
 	case fix == nil:
-		return pane.FirstReason(s.Failure, "no fix has helped in the simulation")
+		return pane.FirstReason(s.Failure, "no fix helped in the simulation")
 	}
 	return ""
 }

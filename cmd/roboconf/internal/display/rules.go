@@ -51,14 +51,14 @@ func Rules(s cli.Streams, selector appdir.Selector, a manager.Automation, runnin
 	}
 
 	for _, r := range a.Runs {
-		text := i18n.Text("waits for its turn")
+		text := i18n.Text("waiting for its turn")
 		if !r.Started.IsZero() {
 			text = i18n.Textf("runs for %s: %s", Ago(r.Started), r.Line)
 		}
 
 		text = i18n.Textf("%s; to end it: %s", text, selector.CommandWith("do", shellword.Join("cancel", r.ID)))
 		if !running {
-			text = "waits for the manager"
+			text = "waiting for the manager"
 		}
 
 		s.Print("%s, by %s, %s", r.Command, r.Caller(), text)

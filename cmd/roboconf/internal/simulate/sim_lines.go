@@ -34,7 +34,7 @@ func writeTrace(s cli.Streams, t *trace.Trace) error {
 
 var (
 	recipeEvents = map[string]i18n.Text{
-		trace.Began: "%s recipe began", trace.Ended: "%s recipe ended", trace.Failed: "%s recipe failed",
+		trace.Began: "running %s recipe", trace.Ended: "%s recipe finished", trace.Failed: "%s recipe failed",
 	}
 	kindNames = map[string]i18n.Text{trace.Operation: "operation", trace.Fault: "fault"}
 )

@@ -42,7 +42,7 @@ func WhatIfCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"Nothing real is changed. CHANGE is a line of a scenario, as for roboconf sim; in place of a path,\n" +
 			"you can name a service.\n" +
 			"\n" +
-			"With --all, it simulates the loss of each process, container and server. It reports what visitors\n" +
+			"With --all, it simulates the loss of each process, container and server. It reports what users\n" +
 			"notice, which data is lost, the peak load, the cost, and which fixes help.\n" +
 			"\n" +
 			"Exit code: 0 if the change was simulated, 1 if it would be rejected, 2 on any other error.",
