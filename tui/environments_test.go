@@ -81,7 +81,7 @@ func TestAddADestinationAndDeploy(t *testing.T) {
 
 func TestAddAnEnvironmentIsFound(t *testing.T) {
 	p, _ := withCloud(t, 80, 24, diag.English)
-	for _, word := range []string{"environment", "cloud", "push", "server"} {
+	for _, word := range []string{"environment", "cloud", "push", "hosts"} {
 		p.command("", word)
 		p.See("Hosts with SSH", "Docker Swarm")
 		p.Type("cont")

@@ -120,7 +120,7 @@ func (p *driver) asksWhatIf() {
 	p.See("◇2")
 	p.choose("/app1/tomcat/guestbook")
 	p.Keys("w")
-	p.See("The smallest fix", "start /back/mysql", "Tried in a simulation")
+	p.See("The smallest fix", "start /back/mysql", "In a simulation")
 	p.frame("whatif-5-" + p.String())
 	p.Keys("d")
 	p.WaitRest()

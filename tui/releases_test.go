@@ -154,7 +154,7 @@ func TestOldErrorGoesWithTheNextAttempt(t *testing.T) {
 	p.lab.Refuses = nil
 	p.lab.Planning = func() { during = p.m.View().Content }
 	p.Keys("enter")
-	if strings.Count(during, "the build failed") > strings.Count(during, "unknown: the build failed") {
+	if strings.Count(during, "the build failed") > strings.Count(during, "external changes: the build failed") {
 		t.Error(during)
 	}
 }
