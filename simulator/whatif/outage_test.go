@@ -33,7 +33,7 @@ func TestOverloadHasItsValueAndItsAlarm(t *testing.T) {
 	load := steps(t, "load /front/haproxy sessions 5000 shared by Tomcat")
 	o := Try(after(t, app, withRules), after(t, app, withRules), load)
 	text := i18n.Join("\n", Lines(o, 10)...).String()
-	if !strings.Contains(text, "At the end: sessions 833") || !strings.Contains(text, "\nalarm: ") {
+	if !strings.Contains(text, "At the end: sessions 833") || !strings.Contains(text, "\nalert: ") {
 		t.Error(text)
 	}
 }
