@@ -11,11 +11,12 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/docs/start"
 	"github.com/roboconf/workbench/internal/testing/clitest"
+	"github.com/roboconf/workbench/internal/testing/manualtest"
 )
 
 func TestTutorialsHaveTheSameSteps(t *testing.T) {
 	for what, pattern := range map[string]string{
-		"commands": `(?m)^\$ (.*)`,
+		"commands": `(?m)^\$ (.*?)(?: +# .*)?$`,
 		"files":    "(?s)\n\n```(?:python|roboconf)?\n(.*?)```",
 		"names":    "(?m)^`(.*)` ?:$",
 		"links":    `\]\((\.\./.*?)\)`,
@@ -31,9 +32,8 @@ func TestTutorialsHaveTheSameSteps(t *testing.T) {
 
 func TestTutorialShowsWhatInitWrites(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "notes")
-	for _, m := range regexp.MustCompile("(?s)`([\\w.]+)`:\n\n```\\w*\n(.*?)```").FindAllStringSubmatch(start.Tutorial,
-		-1) {
-		clitest.Write(t, filepath.Join(dir, m[1]), m[2])
+	for name, text := range manualtest.TutorialFiles(t) {
+		clitest.Write(t, filepath.Join(dir, name), text)
 	}
 
 	block := func(head string) string {
@@ -49,10 +49,8 @@ func TestTutorialShowsWhatInitWrites(t *testing.T) {
 	t.Chdir(dir)
 	var said strings.Builder
 	run([]string{"init"}, cli.Streams{Out: &said, Err: &said})
-	for line := range strings.SplitSeq(block("console\n$ roboconf init"), "\n") {
-		if !strings.Contains(said.String(), line) {
-			t.Errorf("init does not print %q:\n%s", line, &said)
-		}
+	if err := manualtest.CheckOutput(said.String(), block("console\n$ roboconf init")); err != nil {
+		t.Error(err)
 	}
 
 	graph, err := os.ReadFile("roboconf/graph/main.graph")

@@ -5,7 +5,6 @@ package cli
 import (
 	"fmt"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -67,10 +66,17 @@ func (l engineHost) shell(account, dir, line string) *exec.Cmd {
 	return exec.Command("docker", "exec", "-u", account, "-w", dir, l.id, "sh", "-ec", line)
 }
 
+// terminalShell is like shell, but the command gets a terminal.
+func (l engineHost) terminalShell(account, dir, line string) *exec.Cmd {
+	size := fmt.Sprintf("stty cols %d rows %d; ", screenColumns, screenRows)
+
+	return exec.Command("docker", "exec", "--tty", "-e", "TERM=xterm-256color", "-e", "LC_ALL=C.UTF-8",
+		"-u", account, "-w", dir, l.id, "sh", "-ec", size+line)
+}
+
 // loadTutorial gives the engine the images of the tutorial that need a registry or a mirror of Debian.
 func (l engineHost) loadTutorial(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "notes")
-	savePage(t, "start/tutorial.md", dir)
+	dir := saveTutorial(t)
 	mustPrint(t, newUser(t).shell(t, dir, fmt.Sprintf(`roboconf init && grep 'FROM %[1]s' roboconf/Dockerfile &&
 		roboconf image build >../images && docker save %[1]s $(grep '^roboconf/' ../images) | docker -H %[2]s load -q`,
 		tutorialBase, l.socket)))

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"strings"
 	"testing"
@@ -16,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/testing/clitest"
+	"github.com/roboconf/workbench/internal/testing/manualtest"
 	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
@@ -47,18 +47,10 @@ func newEngineHost(t *testing.T) engineHost {
 	return startEngineHost(t, image)
 }
 
-// typeTutorial runs the commands in the blocks of the page, and returns all that they print.
-func typeTutorial(t *testing.T, blocks []string, shell func(line string) *exec.Cmd) (said string) {
-	for _, block := range blocks {
-		for _, entry := range regexp.MustCompile(`(?m)^\$ `).Split(block, -1)[1:] {
-			lines := strings.Split(strings.TrimSpace(entry), "\n")
-
-			cmd := shell(lines[0])
-			cmd.Env = append(cmd.Environ(), "ROBOCONF_EVENTS=") // the page shows the default output
-			said += mustPrint(t, cmd, lines[1:]...)
-		}
-	}
-	return said
+// checkWithNotices is like manualtest.CheckOutput, but accepts additional lines. On an unusual laptop, commands explain
+// what they do differently.
+func checkWithNotices(screen, shown string) error {
+	return manualtest.CheckOutput(screen, "…\n"+strings.ReplaceAll(shown+"\n", "\n", "\n…\n"))
 }
 
 // installAsOnAMac lays the programs out like the archive for macOS, and returns a folder for PATH. The program runs
@@ -99,8 +91,8 @@ func TestEngineInAVirtualMachine(t *testing.T) {
 	}
 
 	t.Run("tutorial", func(t *testing.T) {
-		dir := filepath.Join(t.TempDir(), "notes")
-		typeTutorial(t, savePage(t, "start/tutorial.md", dir), in(t, dir))
+		dir := saveTutorial(t)
+		typeTutorial(t, "start/tutorial.md", in(t, dir), checkWithNotices)
 		mustPrint(t, in(t, dir)("roboconf doctor"), "beside the machines", runtime.GOARCH+"/roboconf-agent ran in")
 	})
 
@@ -131,10 +123,8 @@ func TestEngineInAVirtualMachine(t *testing.T) {
 func TestTutorialBehindAFirewallWithoutRoot(t *testing.T) {
 	const home = "/home/ann/notes"
 	l := newEngineHost(t)
-	dir := filepath.Join(t.TempDir(), "notes")
+	dir := saveTutorial(t)
 	l.loadTutorial(t)
-
-	blocks := savePage(t, "start/tutorial.md", dir)
 	l.installPrograms(t)
 	l.copyIn(t, dir, "/etc/skel")
 	mustPrint(t, l.shell("root", "/", "useradd --create-home --groups docker ann; cat /etc/os-release"), "trixie")
@@ -143,7 +133,9 @@ func TestTutorialBehindAFirewallWithoutRoot(t *testing.T) {
 	mustPrint(t, ann("roboconf doctor"), "containers can reach the built-in broker")
 	mustPrint(t, l.shell("root", "/", "ufw --force enable; ufw status verbose"), "deny (incoming)")
 	mustPrint(t, ann("roboconf doctor"), "firewall")
-	if said := typeTutorial(t, blocks, ann); !strings.Contains(said, "firewall") {
+
+	inTerminal := func(line string) *exec.Cmd { return l.terminalShell("ann", home, line) }
+	if said := typeTutorial(t, "start/tutorial.md", inTerminal, checkWithNotices); !strings.Contains(said, "firewall") {
 		t.Error("no command says why the broker is in a container")
 	}
 }

@@ -14,29 +14,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/sys/freeport"
 	"github.com/roboconf/workbench/internal/testing/clitest"
-	"github.com/roboconf/workbench/internal/testing/testenv"
 )
-
-// savePage saves the files of a page of the manual in a folder, and returns its blocks of commands.
-func savePage(t *testing.T, name, dir string) (blocks []string) {
-	t.Helper()
-
-	page, err := os.ReadFile(testenv.Path(t, "docs", name))
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	for _, file := range regexp.MustCompile("(?s)\n`([^`\n]+)` ?:\n\n```\\w*\n(.*?)```").
-		FindAllStringSubmatch(string(page), -1) {
-		clitest.Write(t, filepath.Join(dir, file[1]), file[2])
-	}
-
-	for _, block := range regexp.MustCompile("(?s)```console\n(.*?)\n```").FindAllStringSubmatch(string(page), -1) {
-		blocks = append(blocks, block[1])
-	}
-
-	return blocks
-}
 
 // shell returns the command for a line that a user types in a folder.
 func (u *user) shell(t *testing.T, dir, line string) *exec.Cmd {

@@ -15,6 +15,8 @@ import (
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/internal/testing/english"
+	"github.com/roboconf/workbench/internal/testing/manualtest"
+	"github.com/roboconf/workbench/tui/tuitest/terminal"
 )
 
 // The tutorial and a push to a server work with Docker 28 or later and the image store of containerd. The other tests
@@ -30,8 +32,13 @@ func TestTutorial(t *testing.T) {
 
 	laptop := startCurrentEngine(t, image)
 	laptop.installPrograms(t)
+	laptop.loadTutorial(t)
 
-	t.Run("in French", func(t *testing.T) { typeFrenchTutorial(t, laptop) })
+	t.Run("in English", func(t *testing.T) { followTutorial(t, laptop, "start/tutorial.md", "en") })
+	t.Run("in French", func(t *testing.T) {
+		screens := followTutorial(t, laptop, "start/tutorial.fr.md", "fr")
+		english.Check(t, pythonOutput.ReplaceAllString(screens, ""))
+	})
 	t.Run("push to a server", func(t *testing.T) { pushBetweenEngines(t, laptop, startCurrentEngine(t, image)) })
 }
 
@@ -57,35 +64,85 @@ func (l engineHost) addProject(t *testing.T, dir string) func(line string) *exec
 	return func(line string) *exec.Cmd { return l.shell("ann", folder, line) }
 }
 
-// buildOutput matches a step of a build and its indented output. They are the builder's own words, and appear if that
-// step takes some seconds.
-var buildOutput = regexp.MustCompile(`(?m)^  \w+ : (  |\[).*`)
-
-// typeFrenchTutorial checks that the commands of the page work as typed, print the lines that follow them there, and
-// print no English. The English page has the same commands; the tests of laptops type it.
-func typeFrenchTutorial(t *testing.T, laptop engineHost) {
+// saveTutorial saves the files of the tutorial in a new folder, and returns that folder.
+func saveTutorial(t *testing.T) string {
 	dir := filepath.Join(t.TempDir(), "notes")
-	var entries []string
-	for _, block := range savePage(t, "start/tutorial.fr.md", dir) {
-		entries = append(entries, regexp.MustCompile(`(?m)^\$ `).Split(block, -1)[1:]...)
-	}
-	if len(entries) < 10 {
-		t.Fatalf("the page has only %d commands", len(entries))
+	for name, text := range manualtest.TutorialFiles(t) {
+		clitest.Write(t, filepath.Join(dir, name), text)
 	}
 
-	laptop.loadTutorial(t)
-	ann := laptop.addProject(t, dir)
-	for _, entry := range entries {
-		lines := strings.Split(strings.TrimSpace(entry), "\n")
-		output := mustPrint(t, ann("export LC_ALL=fr_FR.UTF-8; "+lines[0]), lines[1:]...)
-		english.Check(t, buildOutput.ReplaceAllString(output, ""))
+	return dir
+}
+
+// The screen is large enough that no output of the tutorial wraps or scrolls.
+const (
+	screenColumns = 200
+	screenRows    = 200
+)
+
+// typeTutorial runs each command of a tutorial in a terminal. It checks the exit code, and compares what remains on the
+// screen with what the page shows. It returns all screens.
+func typeTutorial(
+	t *testing.T, page string, shell func(line string) *exec.Cmd, compare func(screen, shown string) error,
+) string {
+	var screens []string
+	for _, step := range manualtest.Read(t, page)[0].Steps {
+		if step.Command == "" {
+			continue
+		}
+
+		cmd := shell(step.Command)
+		cmd.Env = append(cmd.Environ(), "ROBOCONF_EVENTS=", "TERM=xterm-256color", "LC_ALL=C.UTF-8")
+
+		term, err := terminal.Start(cmd, screenColumns, screenRows)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		err = term.End(t.Context())
+		screen := strings.TrimSpace(term.Text())
+		t.Logf("$ %s\n%s", step.Command, screen)
+
+		if cmd.ProcessState.ExitCode() != step.ExitCode() {
+			t.Fatalf("%s: %v, want exit code %d", step.Place, err, step.ExitCode())
+		}
+
+		if err := compare(screen, strings.Join(step.Lines, "\n")); err != nil {
+			t.Errorf("%s: %v", step.Place, err)
+		}
+
+		screens = append(screens, screen)
 	}
+
+	if len(screens) < 10 {
+		t.Fatalf("the page has only %d commands", len(screens))
+	}
+
+	return strings.Join(screens, "\n")
+}
+
+// followTutorial types a tutorial as ann, in a new copy of its files and in a language. It checks that the screen shows
+// exactly what the page does and that nothing is left behind, and returns all screens.
+func followTutorial(t *testing.T, laptop engineHost, page, language string) string {
+	const folder = "/home/ann/notes"
+	mustPrint(t, laptop.shell("root", "/", "rm -rf "+folder))
+	ann := laptop.addProject(t, saveTutorial(t))
+
+	inTerminal := func(line string) *exec.Cmd {
+		return laptop.terminalShell("ann", folder, "export LANGUAGE="+language+"; "+line)
+	}
+	screens := typeTutorial(t, page, inTerminal, manualtest.CheckOutput)
 
 	left := mustPrint(t, ann("ls -A ~/.local/state/roboconf/sites; docker ps --all --quiet; docker volume ls --quiet"))
 	if left != "" {
 		t.Errorf("the tutorial leaves behind:\n%s", left)
 	}
+
+	return screens
 }
+
+// pythonOutput matches what the program of the tutorial prints itself: its log, and its traceback.
+var pythonOutput = regexp.MustCompile(`(?m)^web \| .*|(?s:Traceback.*?'yaml')`)
 
 // siteDockerfile has a here-document, which only BuildKit builds. The page is in the last layer.
 const siteDockerfile = `FROM busybox

@@ -55,11 +55,11 @@ var (
 	fileAbovePattern   = regexp.MustCompile("`([\\w./-]+\\.\\w+|\\w+file)`:$")
 	commandLinePattern = regexp.MustCompile(`^(\$ |(\w+=\S* )*roboconf( [^:\s]+( |$)|$))`)
 	commentPattern     = regexp.MustCompile(`\s+# `)
-	exitCodePattern    = regexp.MustCompile(`exit code (\d)`)
+	exitCodePattern    = regexp.MustCompile(`(?:exit code|code de sortie) (\d)`)
 )
 
-// expectedExitCode returns the exit code that the comment of the step names, or 0.
-func (s Step) expectedExitCode() int {
+// ExitCode returns the exit code that the comment of the step names, or 0.
+func (s Step) ExitCode() int {
 	found := exitCodePattern.FindStringSubmatch(s.Comment)
 	if found == nil {
 		return 0

@@ -125,8 +125,8 @@ func (x *session) runToCompletion(step Step) error {
 	<-p.ended
 	x.t.Logf("%s: %s: %s\n%s", step.Place, step.Command, time.Since(begun).Round(time.Millisecond), p)
 
-	if state := p.cmd.ProcessState; state.ExitCode() != step.expectedExitCode() {
-		return fmt.Errorf("%s, want exit code %d:\n%s", state, step.expectedExitCode(), p)
+	if state := p.cmd.ProcessState; state.ExitCode() != step.ExitCode() {
+		return fmt.Errorf("%s, want exit code %d:\n%s", state, step.ExitCode(), p)
 	}
 
 	if x.After != nil {
