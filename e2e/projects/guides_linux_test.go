@@ -60,7 +60,7 @@ func (p *project) shell() *manualtest.Shell {
 	// The name of the example is also that of its table, so it is only replaced in these phrases.
 	for _, phrase := range []string{
 		"notes, from", "notes locally", "notes (local)", "notes (prod)", "notes v", "notes is not", "notes keeps",
-		"notes are running", "removed notes.", "notes-postgresql",
+		"notes are running", "notes has no", "removed notes.", "notes-postgresql",
 	} {
 		shell.Actual[phrase] = strings.Replace(phrase, "notes", filepath.Base(p.dir), 1)
 	}
