@@ -32,7 +32,7 @@ var sights = map[string][]sight{
 	"20-weak-point": {
 		{"", "Croissant.*1 fait sur 3"},
 		{"W", "F : lancer"},
-		{"", "panne jouée : GET.*1 fait sur 3"},
+		{"", "test : sur GET.*1 fait sur 3"},
 		{"", "●6/6.*Croissant.*2 faits sur 3.*appliqué"},
 		{"", "3 faits sur 3"},
 	},
