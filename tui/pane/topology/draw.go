@@ -98,7 +98,7 @@ func (p *Pane) emptyMessage() (reason, fix i18n.Text) {
 		return "There are no components.", "i: show the instances"
 	}
 
-	return "The graph is empty.", "Declare a component in graph/main.graph: VM { installer: target; }"
+	return "The graph is empty.", "Press ^K C to add a component, or declare one in graph/main.graph."
 }
 
 // painter draws one frame.

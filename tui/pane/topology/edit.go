@@ -52,7 +52,7 @@ func (p *Pane) cannotAddReason() i18n.Text {
 	case p.result == nil:
 		return "no application is open"
 	case p.subject != subjectTypes && len(p.app.Graph.Roots()) == 0:
-		return "no component is a machine: declare VM { installer: target; } in graph/main.graph"
+		return "no component is a machine: declare one with the installer target in graph/main.graph"
 	case p.subject != subjectTypes:
 		return ""
 	case p.selectedComponent() == nil:
