@@ -11,10 +11,12 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+
+	"github.com/roboconf/workbench/internal/retry"
 )
 
 func main() {
-	rounds := flag.Int("rounds", 10, "how many turns each program gets")
+	rounds := flag.Int("rounds", 10, "how often keys are typed into each program")
 	base := flag.String("base", "", "an earlier build of the workbench to compare with")
 
 	flag.Usage = func() {
@@ -109,11 +111,16 @@ func (t task) measure(ctx context.Context, rounds int) ([]measurements, error) {
 	defer fmt.Fprintln(os.Stderr)
 
 	samples := make([]measurements, len(t.contestants))
-	for round := range rounds {
+	for start := range rounds * startsPerRound {
+		withKeys := (start+1)%startsPerRound == 0
 		for i, c := range t.contestants {
-			fmt.Fprintf(os.Stderr, "\r%s, round %d of %d: %-10s", t.title, round+1, rounds, c.name)
-			if err := c.measureRound(ctx, &samples[i]); err != nil {
+			fmt.Fprintf(os.Stderr, "\r%s, round %d of %d: %-10s", t.title, start/startsPerRound+1, rounds, c.name)
+			if err := c.measureSession(ctx, withKeys, &samples[i]); err != nil {
 				return nil, fmt.Errorf("watch %s: %w", c.name, err)
+			}
+
+			if err := retry.Sleep(ctx, sessionPause); err != nil {
+				return nil, err
 			}
 		}
 	}

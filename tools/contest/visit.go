@@ -26,6 +26,8 @@ const (
 	keyPause = 15 * time.Millisecond
 	// setupPause is the time after each key that is not measured.
 	setupPause = 100 * time.Millisecond
+	// sessionPause lets the children of a killed program finish, so that they do not delay the next program.
+	sessionPause = 100 * time.Millisecond
 	// settleTime is the time without output before the first key and after the last one.
 	settleTime = 500 * time.Millisecond
 	// idleTime is the time without input during which the idle load is measured.
@@ -41,18 +43,6 @@ type measurements struct {
 	anonymousMemory        []float64 // the part of memory that is not backed by files, such as the executable
 	idleCPU                []float64 // share of one CPU, while idle
 	idleOutput             []float64 // bytes per second, while idle
-}
-
-// measureRound starts the program several times, types keys into the last one, and appends the results to samples.
-func (c contestant) measureRound(ctx context.Context, samples *measurements) error {
-	for start := range startsPerRound {
-		withKeys := start == startsPerRound-1
-		if err := c.measureSession(ctx, withKeys, samples); err != nil {
-			return err
-		}
-	}
-
-	return nil
 }
 
 // measureSession starts the program, waits for its first frame, types keys if withKeys is set, and kills it. The
