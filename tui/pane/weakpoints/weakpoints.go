@@ -233,9 +233,9 @@ func (s State) markText(service string) i18n.Text {
 		effect = l.DataWords()
 	}
 
-	text := i18n.Textf("Crash: %s", effect)
+	text := i18n.Textf("If it crashed: %s", effect)
 	if l.Kind == weak.Machine {
-		text = i18n.Textf("Lost machine: %s", effect)
+		text = i18n.Textf("If its machine were lost: %s", effect)
 	}
 
 	if fix == nil && l.Visitors == weak.Unknown {
