@@ -1,6 +1,8 @@
 package tui
 
 import (
+	"slices"
+
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
@@ -45,13 +47,32 @@ func (m *Model) listActions() []pane.Action {
 		newAction("list.help", "?", "Help", "", m.showHelp),
 		newAction("list.find", "/", "Find an instance", "", func() { m.openPalette("#") }),
 		newAction("list.command", ":", "Run a command", "", func() { m.openPalette(">") }),
-		newAction("list.quit", "q", "Show how to quit", "", func() { m.message = pane.ShowStatus{Text: "^Q quits"} }),
-		newAction("list.design", "1", "Design: files, text, picture", "", func() { m.runGlobalAction("lens.design") }),
-		newAction("list.run", "2", "Run: instances, picture, timeline", "", func() { m.runGlobalAction("lens.run") }),
-		newAction("list.promote", "3", "Promote: where it can go, what that needs, the plan", "", func() {
-			m.runGlobalAction("lens.promote")
-		}),
+		newAction("list.quit", "q", "Quit", "", m.quit),
+		newAction("list.design", "1", designTitle, "", func() { m.runGlobalAction("lens.design") }),
+		newAction("list.run", "2", runTitle, "", func() { m.runGlobalAction("lens.run") }),
+		newAction("list.promote", "3", deployTitle, "", func() { m.runGlobalAction("lens.promote") }),
+		newIntentAction("list.weak-points", "W", "Weak points", "", pane.ShowWeakPoints{}),
 	}
+}
+
+// The titles of the actions that select a lens.
+const (
+	designTitle i18n.Text = "Design: the diagram and its files"
+	runTitle    i18n.Text = "Run: states, events and logs"
+	deployTitle i18n.Text = "Deploy: promote it to a server, cluster or cloud"
+)
+
+// activeGlobalActions returns the global actions, preceded by the list actions if the focused pane takes no text. A
+// global action without a key is left out if a list action does the same.
+func (m *Model) activeGlobalActions() []pane.Action {
+	global := m.globalActions()
+	if acceptsText(m.panes[m.layout.focus]) {
+		return global
+	}
+
+	list := m.listActions()
+	isRepeated := func(a pane.Action) bool { return a.Key == "" && slices.Contains(lensActionIDs[:], a.ID) }
+	return append(list, slices.DeleteFunc(global, isRepeated)...)
 }
 
 // acceptsText reports whether keys insert text in a pane.
@@ -72,20 +93,20 @@ func (m *Model) screenActions() []pane.Action {
 		newAction("app.previous", "shift+f6", "Previous pane", "", func() { m.cycleFocus(-1) }),
 		newAction("app.zoom", "f4", "Full screen", m.whyCannotZoom(), func() { m.layout.zoomed = !m.layout.zoomed }),
 		newAction("app.explorer", "ctrl+e", "Explorer", "", m.toggleExplorer),
-		newAction("app.both", "ctrl+t", "Show the same object in text and picture", "", m.toggleTextAndDiagram),
+		newAction("app.both", "ctrl+t", "Switch between the diagram and its text", "", m.toggleTextAndDiagram),
 		newAction(redrawID, redrawKey, "Redraw the screen", "", m.redraw),
 		newAction("app.back", "esc", "Back", "", m.handleEscape),
-		newAction("lens.design", "", "Design: files, text, picture", "", func() { m.switchLens(Design, "editor") }),
-		newAction("lens.run", "", "Run: instances, picture, timeline", "", func() { m.switchLens(Run, "instances") }),
-		newAction("lens.promote", "", "Promote: where it can go, what that needs, the plan", "", m.runs.showPromote),
+		newAction("lens.design", "", designTitle, "", m.showDesign),
+		newAction("lens.run", "", runTitle, "", func() { m.showLens(Run) }),
+		newAction("lens.promote", "", deployTitle, "", m.runs.showPromote),
 		newAction("app.theme", "",
 			"Next theme: dark, light, plain, high contrast, as the terminal", "", m.prefs.nextTheme),
 		newAction("app.motion", "", m.prefs.motionTitle(), "", m.prefs.toggleMotion),
 		newAction("app.mouse", "", m.prefs.mouseTitle(), "", m.prefs.toggleMouse),
 		newIntentAction("focus.files", "", "Go to the files", "", pane.Focus{Pane: "files"}),
 		newIntentAction("focus.editor", "", "Go to the editor", "", pane.Focus{Pane: "editor"}),
-		newIntentAction("focus.topology", "", "Go to the picture", "", pane.Focus{Pane: "topology"}),
-		newIntentAction("focus.instances", "", "Go to the instances", "", pane.Focus{Pane: "instances"}),
+		newIntentAction("focus.topology", "", "Go to the diagram", "", pane.Focus{Pane: "topology"}),
+		newIntentAction("focus.instances", "", "Go to the services", "", pane.Focus{Pane: "instances"}),
 		newIntentAction("focus.problems", "", "Go to the problems", "", pane.Focus{Pane: "problems"}),
 		newIntentAction("focus.weak", "", "Go to the weak points", "", pane.ShowWeakPoints{}),
 		newIntentAction("focus.timeline", "", "Go to the timeline", "", pane.Focus{Pane: "timeline"}),
@@ -243,7 +264,7 @@ func (m *Model) showHelp() {
 	}
 
 	var global []pane.Action
-	for _, a := range m.globalActions() {
+	for _, a := range m.activeGlobalActions() {
 		if !taken[a.Key] {
 			global = append(global, a)
 		}

@@ -49,6 +49,7 @@ func opened(t testing.TB) *desk {
 	d.Driver = tuitest.New(t, 120, 40, func(driver *tuitest.Driver) tuitest.Terminal {
 		d.m = New(Config{
 			Workspace:     ws,
+			Preferences:   map[string]string{settings.OpenName: "text"},
 			Now:           driver.Now,
 			After:         driver.After,
 			WaitForUpdate: func(live.Lab) tea.Cmd { return nil },

@@ -161,10 +161,6 @@ func (ap *appController) createApplication(typed string) {
 			}
 
 			ap.handleOpened(ws, err)
-
-			if err == nil && ap.ws == ws && !pane.HasSoftware(ap.snap.Result.App) {
-				ap.focusPane("topology")
-			}
 		})
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/session"
+	"github.com/roboconf/workbench/tui/settings"
 	"github.com/roboconf/workbench/tui/tuitest"
 )
 
@@ -96,8 +97,16 @@ func sitWith(t testing.TB, dir string, w, h int, shelf *autosave.Store, env ...s
 	return p
 }
 
-// drive starts the program with a driver.
+// drive starts the program with a driver. Most tests begin in the editor, so an application that is open from
+// the start shows its text, unless cfg says otherwise.
 func drive(t testing.TB, w, h int, cfg tui.Config, m **tui.Model) *tuitest.Driver {
+	if cfg.Preferences == nil {
+		cfg.Preferences = map[string]string{}
+	}
+	if _, chosen := cfg.Preferences[settings.OpenName]; !chosen && cfg.Workspace != nil {
+		cfg.Preferences[settings.OpenName] = "text"
+	}
+
 	return tuitest.New(t, w, h, func(d *tuitest.Driver) tuitest.Terminal {
 		cfg.Now = d.Now
 		cfg.After = d.After

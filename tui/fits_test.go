@@ -41,7 +41,7 @@ func (p *driver) seeAllServices() {
 	p.t.Helper()
 
 	rows := strings.Split(p.Screen(), "\n")
-	header, _, _ := strings.Cut(rows[1], "Topology")
+	header, _, _ := strings.Cut(rows[1], "Diagram")
 	left := 0
 	picture := ""
 
@@ -123,17 +123,17 @@ func TestEmptyProblemsGiveUpTheirRoom(t *testing.T) {
 		}
 	}
 
-	headerIs(46)
+	headerIs(45)
 	p.Type("}")
 	headerIs(37)
 	p.Keys("backspace")
 	headerIs(37)
 	p.Keys("ctrl+k", "t")
-	headerIs(46)
+	headerIs(45)
 	p.goTo(mainGraph, "HAProxy")
 	p.Keys("ctrl+end")
 	p.Type(strings.Repeat("\n", 40))
-	headerIs(46)
+	headerIs(45)
 	p.Type("}") // the cursor is where the pane would be
-	headerIs(46)
+	headerIs(45)
 }

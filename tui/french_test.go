@@ -38,7 +38,7 @@ var frenchScenes = []struct {
 		p.Keys("s")
 	}},
 	{"details", func(p *driver) {
-		p.command(">", "go to the picture")
+		p.command(">", "go to the diagram")
 		p.Keys("f4", "+")
 	}},
 	{"inspector", func(p *driver) {

@@ -63,7 +63,7 @@ func (ap *appController) askInit() {
 	}
 
 	ap.dispatch(pane.Ask{
-		Title: "Init a project",
+		Title: "Import a project",
 		Hint:  "the folder of the project",
 		Text:  ".",
 		Then: func(dir string) []pane.Intent {
@@ -97,7 +97,7 @@ func (ap *appController) planInit(dir string, chosen InitChoices) {
 		if initPlan.New {
 			title = "Create the model of this project in roboconf/?"
 		} else if !initPlan.Changed {
-			title = "The model needs no change. Go on?"
+			title = "The model needs no change. Continue?"
 		}
 
 		return callbackMsg(func() {
@@ -157,7 +157,7 @@ func (ap *appController) applyInit(p InitPlan) {
 		ws, err := group.Add(workspace.ModelOf(p.Root))
 		return callbackMsg(func() {
 			done()
-			ap.message = pane.ShowStatus{Text: "wrote the model; ^K r runs it"}
+			ap.message = pane.ShowStatus{Text: "wrote the model; F5 runs it"}
 			ap.handleOpened(ws, err)
 		})
 	})

@@ -76,7 +76,9 @@ func TestInitIsOfferedInAProjectWithoutAModel(t *testing.T) {
 	p.Type(p.dir + "\n")
 	p.See("Create the model")
 	p.Keys("esc", "i", "enter", "enter")
-	p.See("wrote the model", "extends: Container;", "No problems found.")
+	p.See("wrote the model", "F5 simulate or run")
+	p.Keys("ctrl+k", "e")
+	p.See("extends: Container;", "No problems found.")
 
 	p.Keys("ctrl+k", "I")
 	p.See("The model needs no change")

@@ -102,7 +102,7 @@ func (rc *runController) withOpenLab(l Lab, then func()) {
 	opened := func() {
 		rc.attached = false
 		if rc.layout.lens != Promote {
-			rc.switchLens(Run, "instances")
+			rc.showLens(Run)
 		}
 		then()
 	}
@@ -204,7 +204,7 @@ func (rc *runController) endRun(reason i18n.Text) {
 	rc.panes["promote"].Update(promote.Closed{})
 
 	if rc.layout.lens == Run {
-		rc.switchLens(Design, "editor")
+		rc.showLens(Design)
 	}
 	if rc.layout.lens == Promote {
 		rc.runPreflight()

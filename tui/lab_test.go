@@ -161,7 +161,7 @@ func TestLabStory(t *testing.T) {
 
 func (p *labour) opensTheLab() {
 	p.Keys("f5")
-	p.See("Run Lamp", "Simulation", "Lab: machines of a test")
+	p.See("Run Lamp", "Simulate it", "Lab: machines of a test")
 	p.frame("lab-1-choose")
 	p.Keys("l")
 	p.See("LAB", "●10/10", "applied")

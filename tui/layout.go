@@ -7,11 +7,11 @@ import (
 // Lens selects one of three layouts of the same panes.
 type Lens uint8
 
-// the text in the middle
+// The lenses. Users know them as the views Design, Run and Deploy.
 const (
-	Design  Lens = iota // the text in the middle
-	Run                 // instances, topology, timeline
-	Promote             // destinations, requirements, plan
+	Design  Lens = iota // diagram, text, problems
+	Run                 // services, diagram, timeline
+	Promote             // environments, requirements, plan
 )
 
 // sizeClass classifies the size of the screen.
@@ -74,6 +74,12 @@ type layoutParams struct {
 	cues []string
 	// explorerOpen is true if the user has opened the explorer on a medium screen, or has not closed it on a wide one.
 	explorerOpen bool
+	// designPane is the pane in which the user designs: "topology" or "editor".
+	designPane string
+	// textOpen is true if the text is beside the diagram in the Design lens of a wide screen.
+	textOpen bool
+	// listOpen is true if the list of services is beside the diagram in the Run lens of a medium screen.
+	listOpen bool
 	// hasWeakPointsTab is true if the weak points have a tab.
 	hasWeakPointsTab bool
 	// zoomed is true if the focused pane uses the whole screen.
@@ -86,6 +92,38 @@ type layoutParams struct {
 	shown map[string]string
 	// sizes maps the name of a border to the number of cells by which the user has changed its size.
 	sizes map[string]int
+}
+
+// setFocus moves the focus to a pane, and makes room for that pane.
+func (a *layoutParams) setFocus(id string) {
+	a.focus = id
+
+	switch id {
+	case "topology":
+		a.listOpen = false
+	case "editor":
+		a.textOpen = true
+		a.listOpen = true
+	case "instances", "files", "inspector":
+		a.listOpen = true
+	}
+
+	if a.lens == Design && (id == "topology" || id == "editor") {
+		a.designPane = id
+	}
+}
+
+// mainPane returns the pane that gets the focus when a lens is selected. A user who designs in the diagram also follows
+// the run there.
+func (a layoutParams) mainPane(l Lens) string {
+	switch {
+	case l == Promote:
+		return "promote"
+	case l == Run && a.designPane != "topology":
+		return "instances"
+	}
+
+	return a.designPane
 }
 
 // arrangeSlots returns the slots of a screen, in the order in which F6 visits them. The first and the last row are
@@ -161,11 +199,20 @@ func (s *slot) selectVisiblePane(a layoutParams) {
 // emptyPaneHeight is the height of a pane that only says why it is empty, including its header.
 const emptyPaneHeight = 3
 
+// minDiagramHeight is the height, with the header, in which the diagram of a usual application fits.
+const minDiagramHeight = 18
+
 // bottomHeight returns the height of the panes at the bottom. The logs get most of the area while the user reads them.
 func (a layoutParams) bottomHeight(border string, usual int, area cell.Rect) int {
+	inSmallDiagram := a.focus == "topology" && sizeClassOf(a.width, a.height) == mediumScreen && !a.inLesson
+
 	switch {
+	case a.bottomIsEmpty && inSmallDiagram:
+		return 1 // only the tabs, because the diagram needs every row
 	case a.bottomIsEmpty:
 		usual = emptyPaneHeight
+	case a.lens == Run && inSmallDiagram:
+		usual = max(emptyPaneHeight, min(usual, area.H-minDiagramHeight))
 	case a.focus == "logs", a.inLesson && a.focus == "weak":
 		usual = max(usual, area.H*2/3)
 	case a.lens == Run && (a.focus == "timeline" || a.focus == "rules"):
@@ -235,7 +282,7 @@ func designSlots(a layoutParams, area cell.Rect, class sizeClass) []slot {
 		explorer = edge{"explorer", 1}
 	}
 
-	if class == wideScreen {
+	if class == wideScreen && a.textOpen {
 		centre, right := splitColumns(top, top.W-a.adjustedSize("picture", clamp(area.W*3/8, 40, 90), 20, top.W-30))
 		slots = append(slots,
 			slot{name: "centre", area: centre, panes: []string{"editor"}, left: explorer},
@@ -261,6 +308,11 @@ func runSlots(a layoutParams, area cell.Rect, class sizeClass) []slot {
 		area:  bottom,
 		top:   a.bottomEdge("happened"),
 		panes: []string{"timeline", "rules", "logs", "problems", "commands"},
+	}
+
+	if class < wideScreen && !a.listOpen && !a.inLesson {
+		panes := []string{"instances", "files", "topology", "inspector", "editor"}
+		return []slot{{name: "run", area: top, panes: panes}, happened}
 	}
 
 	picture := edge{"instances", 1}

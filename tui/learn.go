@@ -341,6 +341,7 @@ func (lc *lessonController) showOpenedExercise(ws *workspace.Workspace, err erro
 	delete(lc.state.indexes, previous)
 	lc.cfg.Course.Last = index
 	lc.state.resumed = req.resumes
+	lc.focusPane("editor") // exercises are solved in the text, so it is the visible tab
 	lc.focusPane("exercise")
 	lc.prepareContainers()
 	lc.recordCommand("opened an exercise", "learn", fmt.Sprint(index+1))

@@ -46,7 +46,7 @@ func (m *Model) confirmQuit(quit func()) {
 	})
 }
 
-// toggleTextAndDiagram shows the selected object in the topology. If the topology already has the focus, it shows the
+// toggleTextAndDiagram shows the selected object in the diagram. If the diagram already has the focus, it shows the
 // declaration of the object instead.
 func (m *Model) toggleTextAndDiagram() {
 	if m.layout.focus != "topology" {
@@ -60,6 +60,19 @@ func (m *Model) toggleTextAndDiagram() {
 	}
 
 	m.focusPane("editor")
+}
+
+// showLens selects a lens and focuses its main pane.
+func (m *Model) showLens(l Lens) { m.switchLens(l, m.layout.mainPane(l)) }
+
+// showDesign selects the Design lens. If that is already shown, it gives the whole lens to the diagram.
+func (m *Model) showDesign() {
+	if m.layout.lens == Design && !m.layout.inLesson {
+		m.layout.designPane = "topology"
+		m.layout.textOpen = false
+	}
+
+	m.showLens(Design)
 }
 
 // switchLens selects a lens and focuses a pane. The Run lens also selects an instance if none is selected, so that the

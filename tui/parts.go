@@ -41,6 +41,7 @@ type display interface {
 	topOverlay() overlay.Overlay
 	focusPane(id string)
 	focusedID() string
+	showLens(l Lens)
 	switchLens(l Lens, focus string)
 }
 

@@ -72,9 +72,7 @@ func NewPlain(cfg Config) *Plain {
 		}
 	}
 
-	p.model = New(cfg)
-	p.model.plain = true
-
+	p.model = newModel(cfg, true)
 	p.model.theme = p.theme
 	p.model.clipboard = p.print // copied text is printed on its own line
 

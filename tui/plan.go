@@ -93,7 +93,7 @@ func (rc *runController) proposePlanInLab(planRequest consent.Request) {
 		case planRequest.Back:
 			rc.reviewPlan(planRequest, plan, err)
 		case api.Arg(err, "role") == string(api.Author):
-			rc.switchLens(Run, "instances")
+			rc.showLens(Run)
 			rc.message = pane.ShowStatus{Text: "your token may look at this deployment, but not apply files"}
 		default:
 			rc.showOpenLabPlan(plan, err)

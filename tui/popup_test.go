@@ -111,7 +111,7 @@ func TestEnterInTheList(t *testing.T) {
 				t.Errorf("no %q in:\n%.700s\n%s", c.want, text, p.Screen())
 			}
 
-			if c.name == "Esc goes no layer back" && !strings.Contains(p.Screen(), "Topology") {
+			if c.name == "Esc goes no layer back" && !strings.Contains(p.Screen(), "Diagram") {
 				t.Error("F4 a second time shows all panes again, unless Esc did so before")
 			}
 		})
@@ -237,7 +237,7 @@ func TestListAtTheEdges(t *testing.T) {
 			for range 3 {
 				p.Type(", My")
 				p.See("MySQL.", ", My")
-				if size[0] >= 120 && strings.Contains(rightOf(p.m.Grid(), "Topology"), "MySQL") {
+				if size[0] >= 120 && strings.Contains(rightOf(p.m.Grid(), "Diagram"), "MySQL") {
 					t.Errorf("the list hangs over the picture\n%s", p.Screen())
 				}
 

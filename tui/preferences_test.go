@@ -62,12 +62,12 @@ func TestOtherKeys(t *testing.T) {
 	for _, size := range sizes {
 		h := &home{text: "key.run.start = ^B\nkey.instances.why = y\nleader.app.settings = ,\n"}
 		d := h.sit(t, lamp(t), size)
-		d.See("^B run")
+		d.See("^B simulate or run")
 		d.Keys("f5")
 		d.Miss("SIM")
 		d.Keys("ctrl+b")
 		d.See("SIM")
-		d.Keys("w")
+		d.Keys("ctrl+k", "i", "w")
 		d.See("Explain its state is on y by your settings")
 		d.Keys("y")
 		d.See("Why is /front so?")
@@ -96,7 +96,7 @@ func TestSettingsAreReadAgain(t *testing.T) {
 
 	h.text = "key.run.start = f3\nkey.editor.find-next = none\n"
 	d.Send(h.file())
-	d.See("the settings were read again", "F3 run")
+	d.See("the settings were read again", "F3 simulate or run")
 	d.Send(tui.Settings{File: "/home/me/settings", Err: errors.New("read the settings: no permission")})
 	d.See("no permission")
 }
@@ -146,6 +146,11 @@ func TestSessionComesBack(t *testing.T) {
 
 	h.text = "session = fresh\n"
 	d = h.sit(t, dir, sizes[1])
+	d.See("a add")
+	d.Miss("# A web application in three tiers")
+
+	h.text = "session = fresh\nopen = text\n"
+	d = h.sit(t, dir, sizes[1])
 	d.See("Ln 1 Col 1", "# A web application in three tiers")
 }
 
@@ -173,7 +178,7 @@ func TestSessionOfANewerVersion(t *testing.T) {
 // Borders can be moved with the mouse and with keys, until a pane has its minimum size.
 func TestPanesGetOtherSizes(t *testing.T) {
 	for _, size := range sizes {
-		d := (&home{}).sit(t, lamp(t), size)
+		d := (&home{text: "open = text\n"}).sit(t, lamp(t), size)
 		_, before, _ := d.Find("─ Problems")
 		d.Keys("ctrl+k", "down")
 

@@ -79,7 +79,7 @@ func TestWorkbenchReturnsToWhatWasOpen(t *testing.T) {
 		p.session = before.session
 		p.deployed = deployed
 	})
-	p.See("[3 Promote]", "STAGING", "prod: rollout at a gate")
+	p.See("[3 Deploy]", "STAGING", "prod: rollout at a gate")
 	rollout.State = manager.RolloutDone
 	p.Advance(time.Minute)
 	p.Miss("at a gate")

@@ -36,7 +36,7 @@ func TestPromotionInAPreviewReopensTheWorkbench(t *testing.T) {
 	})
 
 	p.Type("# mine\n")
-	p.command(">", "Promote: where")
+	p.command(">", "Deploy: promote")
 	p.See("Promotion needs the complete program")
 
 	p.Keys("r")
@@ -47,7 +47,7 @@ func TestPromotionInAPreviewReopensTheWorkbench(t *testing.T) {
 		t.Fatalf("after a cancelled quit: ended %v, reopened %q", p.Ended, reopened)
 	}
 
-	p.command(">", "Promote: where")
+	p.command(">", "Deploy: promote")
 	p.Keys("r", "s")
 	if !p.Ended || reopened != p.ws.Dir() {
 		t.Errorf("ended %v and reopened %q, want true and %q", p.Ended, reopened, p.ws.Dir())
@@ -60,7 +60,7 @@ func TestPromotionInAPreviewReopensTheWorkbench(t *testing.T) {
 func TestPreviewStaysOpenIfItCannotReopen(t *testing.T) {
 	p := sitInPreview(t, func(string) error { return errors.New("the disk is full") })
 
-	p.command(">", "Promote: where")
+	p.command(">", "Deploy: promote")
 	p.Keys("r")
 
 	p.See("the disk is full")

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/editor/autosave"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/tui"
+	"github.com/roboconf/workbench/tui/settings"
 )
 
 // After a panic, unsaved text is kept, and the user is told (product requirement 5.4).
@@ -38,6 +39,7 @@ func TestTypedTextOutlivesAPanic(t *testing.T) {
 	now := func() time.Time { return time.Date(2026, time.March, 4, 12, 0, 0, 0, time.UTC) }
 	err = tui.Show(t.Context(), tui.Config{
 		Workspace: ws, Autosave: autosave.Open(state, now), Getenv: getenv(),
+		Preferences: map[string]string{settings.OpenName: "text"},
 		Now: func() time.Time {
 			if doc, _ := ws.Read(mainGraph); strings.HasPrefix(doc.Text, "typed") {
 				panic("a mistake of ours")

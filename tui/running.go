@@ -194,7 +194,7 @@ func (rc *runController) startOrApply() {
 	switch {
 	case rc.branchesOnStart():
 		rc.branchFromPast()
-	case rc.run == nil, rc.offersChoiceOnStart():
+	case rc.run == nil, rc.offersChoiceOnStart(), rc.canMoveOnFromSimulation():
 		rc.chooseRun()
 	case rc.mayDiffer():
 		rc.proposePlan(consent.Request{})
@@ -202,6 +202,11 @@ func (rc *runController) startOrApply() {
 		rc.sim.Pause(false)
 		rc.showRun()
 	}
+}
+
+// canMoveOnFromSimulation reports whether F5 has nothing left to do in the open simulation, and offers the labs.
+func (rc *runController) canMoveOnFromSimulation() bool {
+	return rc.kind() == live.Simulation && !rc.mayDiffer() && !rc.sim.Paused() && len(rc.cfg.Labs) > 0
 }
 
 // branchesOnStart reports whether F5 continues from the past moment that is shown.
@@ -247,15 +252,25 @@ func (rc *runController) chooseRun() {
 		})
 	}
 
+	var simulateTitle i18n.Text = "Simulate it: nothing is installed or started"
+	if rc.kind() == live.Simulation {
+		simulateTitle = "Simulate it again from the start"
+	}
+
 	c := pane.Choose{
 		Title: i18n.Textf("Run %s", rc.snap.Result.App.Descriptor.Name),
 		Again: "f5",
 		Options: []pane.Action{
-			newAction("run.simulate", "s", "Simulation: virtual time, nothing is made", "", rc.chooseSimulation),
+			newAction("run.simulate", "s", simulateTitle, "", rc.restartSimulation),
 		},
 	}
 
 	defaultLab := rc.cfg.Preferences["run"]
+	isDefault := func(l Lab) bool { return l.Name == defaultLab }
+	if rc.kind() == live.Simulation && !slices.ContainsFunc(rc.cfg.Labs, isDefault) {
+		defaultLab = rc.cfg.Labs[0].Name
+	}
+
 	if at := slices.IndexFunc(rc.deployedIn, func(l Lab) bool { return l.Environment == "" }); at >= 0 {
 		defaultLab = rc.deployedIn[at].Name
 	}
@@ -267,9 +282,14 @@ func (rc *runController) chooseRun() {
 			rc.files.saveAllThen(func() { rc.withOpenLab(l, func() { rc.proposePlan(c) }) })
 		}))
 
-		if l.Name == defaultLab {
+		if isDefault(l) {
 			c.At = i + 1
 		}
+	}
+
+	if rc.cfg.Setup != nil {
+		c.Options = append(c.Options, newAction("run.deploy", "d", "Deploy it to a server, cluster or cloud", "",
+			rc.showPromote))
 	}
 
 	if rc.kind() == live.Deployment {
@@ -277,7 +297,7 @@ func (rc *runController) chooseRun() {
 	}
 
 	if slices.ContainsFunc(rc.cfg.Labs, func(l Lab) bool { return rc.whyCannotUseLab(l) != "" }) {
-		c.Lines = append(c.Lines, "For another kind of lab, destroy this one first: open it in Promote, then x.")
+		c.Lines = append(c.Lines, "For another kind of lab, destroy this one first: open it in Deploy, then press x.")
 		rc.forgetRemovedLab()
 	}
 
@@ -294,6 +314,16 @@ func (rc *runController) chooseRun() {
 	}
 
 	rc.dispatch(c)
+}
+
+// restartSimulation starts a simulation, in place of the open one if there is one.
+func (rc *runController) restartSimulation() {
+	if rc.kind() == live.Simulation {
+		rc.clearRun()
+		rc.showRun()
+	}
+
+	rc.chooseSimulation()
 }
 
 // chooseSimulation starts a simulation. An open lab is closed first, and keeps running.
@@ -370,7 +400,7 @@ func (rc *runController) launchSimulation(o simulator.Options, optionsErr error)
 
 	rc.run.Do(manager.DeployAndStart{})
 	rc.recordCommand("simulated the application", "sim", "--seed", fmt.Sprint(rc.cfg.Seed), rc.ws.Dir())
-	rc.switchLens(Run, "instances")
+	rc.showLens(Run)
 	rc.showRun()
 
 	if optionsErr != nil {
@@ -522,15 +552,15 @@ func (rc *runController) startTitle() (title, off i18n.Text) {
 	case rc.jobs.current != nil:
 		return "Run the application", rc.jobs.whyBusy()
 	case rc.branchesOnStart():
-		return "Go on from this moment", ""
-	case rc.run == nil, rc.attached:
+		return "Continue from this moment", ""
+	case rc.run == nil, rc.attached, rc.canMoveOnFromSimulation():
 		return "Run the application", ""
 	case rc.inLocalLab() && len(rc.snap.Dirty) > 0:
 		return "Save and apply changes", ""
 	case rc.mayDiffer():
 		return "Apply changes", ""
 	case rc.sim.Paused():
-		return "Go on", ""
+		return "Continue", ""
 	}
 
 	return "Apply changes", "everything is up to date"
@@ -558,7 +588,7 @@ func (rc *runController) stopAction(noRunOff i18n.Text) pane.Action {
 
 func (rc *runController) pauseTitle() i18n.Text {
 	if rc.sim != nil && rc.sim.Paused() {
-		return "Go on"
+		return "Continue"
 	}
 	return "Pause"
 }

@@ -32,7 +32,7 @@ var scenes = []struct {
 		p.WaitRest()
 	}},
 	{"picture", func(p *driver) {
-		p.command(">", "go to the picture")
+		p.command(">", "go to the diagram")
 		p.Keys("f4")
 	}},
 	{"help", func(p *driver) { p.Keys("f1") }},
@@ -135,7 +135,7 @@ func TestWelcome(t *testing.T) {
 	d.Keys("down", "enter")
 	d.See("main.graph", "Problems")
 	d.Resize(120, 40)
-	d.See("Hello", "Topology")
+	d.See("Hello", "Diagram")
 
 	d = drive(t, 80, 24, tui.Config{Getenv: getenv()}, &m)
 	d.See("This program carries no sample")

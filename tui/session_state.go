@@ -56,7 +56,7 @@ func (sc *sessionController) currentState() sessionState {
 	isRunLost := sc.runs.kind() != live.Deployment && state.Lens == Run
 	if isPromoteEmpty || isRunLost {
 		state.Lens = Design
-		state.Focus = "editor"
+		state.Focus = sc.layout.designPane
 	}
 
 	return state
@@ -167,7 +167,7 @@ func (sc *sessionController) restoreState(state sessionState) {
 		}
 
 		if !sc.layout.inLesson { // the exercise keeps the focus, so that n and h do not reach a file
-			sc.focusPane(cmp.Or(state.Focus, "editor"))
+			sc.focusPane(cmp.Or(state.Focus, sc.layout.designPane))
 		}
 	}
 

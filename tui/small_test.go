@@ -61,8 +61,8 @@ func TestRulesAtTheSmallSize(t *testing.T) {
 	t.Parallel()
 
 	for lang, want := range map[diag.Language][]string{
-		diag.English: {"Enter accept the rule", "l set the load", "F1 help"},
-		diag.French:  {"Entrée accepter la règle", "l régler la charge", "F1 aide"},
+		diag.English: {"Enter accept the rule", "l set the load", "? help"},
+		diag.French:  {"Entrée accepter la règle", "l régler la charge", "? aide"},
 	} {
 		p := pupil(t, 13, lang)
 		p.command("", "Balancer.measures")

@@ -91,7 +91,7 @@ func (p *driver) runsIt() {
 	p.See("◇ unresolved", "waits for MySQL")
 	p.frame("3-waiting")
 	p.WaitRest()
-	p.See("●10/10", "at rest")
+	p.See("●10/10", "steady")
 	p.frame("4-started")
 
 	for _, order := range [][2]string{ // an instance, and one that waits for it
@@ -130,7 +130,7 @@ func (p *driver) addsAMachineWhileItRuns() {
 	p.Keys("enter")
 	p.See("app3")
 	p.WaitRest()
-	p.See("●13/13", "at rest")
+	p.See("●13/13", "steady")
 	if n := p.recipes("/front/haproxy", "update"); n <= before {
 		p.t.Errorf("the update recipe of the balancer ran %d times before, %d after", before, n)
 	}
@@ -178,7 +178,7 @@ func (p *driver) startsTheDatabase() {
 	p.choose("/back/mysql")
 	p.Keys("s")
 	p.WaitRest()
-	p.See("●13/13", "at rest")
+	p.See("●13/13", "steady")
 	if n := p.recipes("/app1/tomcat/guestbook", "start"); n != 2 {
 		p.t.Errorf("the guest book was started %d times", n)
 	}
@@ -217,7 +217,7 @@ func (p *driver) typesWhileAnotherEditorWrites() {
 	p.See("restart /app3/tomcat with new values", "the value of Tomcat.port changed")
 	p.Keys("y")
 	p.WaitRest()
-	p.See("●13/13", "at rest")
+	p.See("●13/13", "steady")
 }
 
 // statuses returns the statuses of the run; after its end, those of the latest simulation.

@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/pane/weakpoints"
 	"github.com/roboconf/workbench/tui/theme"
 	"github.com/roboconf/workbench/tui/widget"
 )
@@ -26,6 +27,10 @@ type Tour struct {
 type tourState struct {
 	step int
 	done bool // the user has completed the step
+	// selection is what was selected when the tour began.
+	selection pane.Selected
+	// origin is the folder of the application that was open before the tour, or "".
+	origin string
 }
 
 // tourStep is a step of the tour.
@@ -37,31 +42,31 @@ type tourStep struct {
 // tourSteps are the steps, in order. Each has one task, and its completion is detected.
 var tourSteps = []tourStep{
 	{
-		"Files, text, picture: three panes for one application. F6 goes from one to the next: go to the picture.",
-		func(lc *lessonController) bool { return lc.layout.focus == "topology" },
+		"Each box is a service, and each arrow leads to a service that it needs. Press Down to select another box.",
+		func(lc *lessonController) bool { return lc.selection != lc.tour.selection },
 	},
 	{
-		"Choose a box with the arrows. Text, tree and picture always show the same.",
-		func(lc *lessonController) bool { return lc.selection.Instance != "" },
-	},
-	{
-		"F5, then s, simulates the whole deployment: nothing is made for it. Wait until all of it is started.",
+		"Press F5, then s, to simulate the deployment. Nothing is installed. Wait until all services have started.",
 		func(lc *lessonController) bool { return lc.countNotStarted() == 0 },
 	},
 	{
-		"Now the database fails. Press ^K i, select mysql, then press t to stop it.",
+		"Now break it. Select mysql with the arrow keys, and press t to stop it.",
 		func(lc *lessonController) bool { return lc.countNotStarted() > 0 },
 	},
 	{
-		"The guest books lost what they need. Select one, then press w to see why.",
+		"The other services stop too. Select tomcat and press w to see why. Esc closes the explanation.",
 		(*lessonController).isExplanationOpen,
 	},
 	{
-		"Select mysql, then press s to start it. The rest starts by itself.",
+		"Select mysql, and press s to start it. The other services follow automatically.",
 		func(lc *lessonController) bool { return lc.countNotStarted() == 0 },
 	},
 	{
-		"That is all. F1 tells what can be done where you are, ^P finds everything by its name, ^K 3 shows where this can go for real.",
+		"Press W to see what users would notice if a process or a machine failed. Esc returns to the diagram.",
+		func(lc *lessonController) bool { return lc.layout.focus == weakpoints.ID },
+	},
+	{
+		"That is the tour. F5 also runs an application in containers, and ^K 3 deploys it to a server. F1 lists the keys.",
 		func(*lessonController) bool { return true },
 	},
 }
@@ -102,15 +107,32 @@ func (lc *lessonController) tourActions() []pane.Action {
 		notOnTourOff = "you are not on the tour"
 	}
 
+	begin := func() { lc.apps.whenReadyToClose(lc.beginTour) }
+	next := newAction("tour.next", "ctrl+n", "Next step of the tour", notOnTourOff, lc.nextTourStep)
+	if lc.offersTour() {
+		next = newAction("tour.next", "ctrl+n", "Start the tour", "", begin)
+	}
+
 	return []pane.Action{
-		newAction("tour.begin", "", "Take the tour", beginOff, func() { lc.apps.whenReadyToClose(lc.beginTour) }),
-		newAction("tour.next", "ctrl+n", "Next step of the tour", notOnTourOff, lc.nextTourStep),
+		newAction("tour.begin", "", "Take the tour", beginOff, begin),
+		next,
 		newAction("tour.end", "", "End the tour", notOnTourOff, lc.endTour),
 	}
 }
 
+// offersTour reports whether the guide offers the tour. It does so to new users, until they run something.
+func (lc *lessonController) offersTour() bool {
+	isNewUser := lc.cfg.Tour != nil && !lc.cfg.Tour.Taken && lc.tour == nil
+	return isNewUser && lc.runs.run == nil && lc.layout.focus == "topology" && !lc.layout.inLesson
+}
+
 // beginTour opens the application of the tour.
 func (lc *lessonController) beginTour() {
+	origin := ""
+	if lc.ws != nil {
+		origin = lc.ws.Dir()
+	}
+
 	open := lc.cfg.Tour.Open
 	group := lc.cfg.Group
 	lc.queueCmd(func() tea.Msg {
@@ -122,10 +144,14 @@ func (lc *lessonController) beginTour() {
 		}
 
 		return callbackMsg(func() {
+			lc.apps.resetWorkspace = ws // the steps describe the first screen, not a restored session
 			lc.apps.handleOpened(ws, err)
-			if err == nil && lc.ws == ws {
-				lc.tour = &tourState{}
+			if err != nil || lc.ws != ws {
+				return
 			}
+
+			lc.focusPane("topology")
+			lc.tour = &tourState{selection: lc.selection, origin: origin}
 		})
 	})
 }
@@ -136,13 +162,20 @@ func (lc *lessonController) nextTourStep() {
 		lc.endTour()
 		return
 	}
-	lc.tour = &tourState{step: lc.tour.step + 1}
+
+	lc.tour.step++
+	lc.tour.done = false
 }
 
-// endTour ends the tour and stores that it should not be offered again.
+// endTour ends the tour, stores that it should not be offered again, and returns to the user's application.
 func (lc *lessonController) endTour() {
+	origin := lc.tour.origin
 	lc.tour = nil
 	lc.markTourTaken()
+
+	if origin != "" && origin != lc.ws.Dir() {
+		lc.apps.whenReadyToClose(func() { lc.apps.openFolder(origin) })
+	}
 }
 
 // markTourTaken stores that the user has taken the tour, unless that is already stored.
@@ -180,12 +213,12 @@ func (lc *lessonController) drawTour() {
 	top := lc.layout.height - 1 - tourHeight
 	strip := lc.grid.Sub(cell.Rect{Y: top, W: lc.layout.width, H: tourHeight})
 
-	note := i18n.Text("^N goes on, ^K 0 ends the tour")
+	note := i18n.Text("^N next step, ^K 0 ends the tour")
 	switch {
 	case lc.tour.step+1 == len(tourSteps):
 		note = "^N ends the tour"
 	case lc.tour.done:
-		note = "done: ^N goes on"
+		note = "done: ^N shows the next step"
 	}
 
 	tabs := []widget.Tab{{Title: i18n.Textf("Tour, step %d of %d", lc.tour.step+1, len(tourSteps)), Active: true}}

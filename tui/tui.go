@@ -24,6 +24,7 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/editor"
 	"github.com/roboconf/workbench/tui/session"
+	"github.com/roboconf/workbench/tui/settings"
 )
 
 // Sample is an application that the welcome screen offers.
@@ -176,7 +177,10 @@ type editorPane interface {
 }
 
 // New returns a terminal and connects its parts.
-func New(cfg Config) *Model {
+func New(cfg Config) *Model { return newModel(cfg, false) }
+
+// newModel is like New. If plain is set, the terminal has no screen.
+func newModel(cfg Config, plain bool) *Model {
 	if cfg.Getenv == nil {
 		cfg.Getenv = func(string) string { return "" }
 	}
@@ -209,8 +213,10 @@ func New(cfg Config) *Model {
 
 	m := &Model{}
 	m.createParts(cfg)
-	m.layout = layoutParams{explorerOpen: true, focus: "editor", shown: map[string]string{}, sizes: map[string]int{}}
+	m.plain = plain
+	m.layout = layoutParams{explorerOpen: true, shown: map[string]string{}, sizes: map[string]int{}}
 	m.prefs.loadSettings(cfg.Settings)
+	m.layout.setFocus(m.firstPane())
 
 	if cfg.Workspace == nil {
 		m.welcomeScreen.show()
@@ -250,7 +256,6 @@ func (m *Model) showApplication(ws *workspace.Workspace) {
 	m.renewPanes()
 	m.layout.lens = Design
 	m.layout.zoomed = false
-	m.layout.focus = "editor"
 	m.layout.explorerOpen = sizeClassOf(m.layout.width, m.layout.height) == wideScreen
 	m.lessons.renewExercisePane()
 	m.recordCommand("opened the application", ws.Dir())
@@ -262,6 +267,13 @@ func (m *Model) showApplication(ws *workspace.Workspace) {
 		m.dispatch(pane.Open{File: first})
 	}
 
+	m.layout.textOpen = false
+	m.focusPane(m.firstPane())
+
+	if m.layout.focus == "topology" {
+		m.dispatchAll(m.diagram.SelectEntry())
+	}
+
 	m.runs.findDeployments(nil)
 
 	if ws.Project() != ws.Dir() {
@@ -270,6 +282,14 @@ func (m *Model) showApplication(ws *workspace.Workspace) {
 
 	m.apps.showAddHint()
 	m.updateLayout()
+}
+
+// firstPane returns the pane on which an application opens.
+func (m *Model) firstPane() string {
+	if m.plain || m.cfg.Preferences[settings.OpenName] == "text" {
+		return "editor"
+	}
+	return "topology"
 }
 
 // setSnapshot sends a new snapshot to all panes, and compares the run with it.

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"maps"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
@@ -8,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/pane/weakpoints"
 )
 
 // Init asks the terminal for its background colour, and starts to watch for changes.
@@ -128,6 +130,10 @@ func (m *Model) updateLayout() {
 		m.layout.reservedRows = tourHeight
 	}
 
+	if m.showsGuide() {
+		m.layout.reservedRows = guideHeight
+	}
+
 	if m.runs.currentView().InOrderedRollout() {
 		m.layout.reservedRows += m.rolloutBarHeight()
 	}
@@ -224,7 +230,8 @@ func (m *Model) closeOverlay(layer overlay.Overlay) {
 	}
 }
 
-// handleEscape returns to the present, restores the size of a zoomed pane, or closes the explorer.
+// handleEscape returns to the present, restores the size of a zoomed pane, closes the explorer, or returns from a side
+// pane to the main pane of the lens.
 func (m *Model) handleEscape() {
 	explorerIsTemporary := sizeClassOf(m.layout.width, m.layout.height) == mediumScreen && m.layout.lens == Design
 	explorerIsVisible := m.layout.explorerOpen || m.explorerHasFocus()
@@ -232,11 +239,21 @@ func (m *Model) handleEscape() {
 	switch {
 	case m.runs.past.showsPast():
 		m.runs.goToMoment(-1)
+	case m.layout.zoomed && m.layout.focus == weakpoints.ID && m.layout.designPane == "topology":
+		m.returnToMainPane()
 	case m.layout.zoomed:
 		m.layout.zoomed = false
 	case explorerIsTemporary && explorerIsVisible:
 		m.hideExplorer()
+	case m.layout.focus != "editor" && m.layout.designPane == "topology" && !m.layout.inLesson:
+		m.returnToMainPane()
 	}
+}
+
+// returnToMainPane focuses the main pane of the lens. The weak points, which are long, give up their room.
+func (m *Model) returnToMainPane() {
+	maps.DeleteFunc(m.layout.shown, func(_, id string) bool { return id == weakpoints.ID })
+	m.focusPane(m.layout.mainPane(m.layout.lens))
 }
 
 func (m *Model) explorerHasFocus() bool {
@@ -246,7 +263,7 @@ func (m *Model) explorerHasFocus() bool {
 func (m *Model) hideExplorer() {
 	m.layout.explorerOpen = false
 	if m.explorerHasFocus() {
-		m.focusPane("editor")
+		m.focusPane(m.layout.designPane)
 	}
 }
 
@@ -265,7 +282,7 @@ func (m *Model) focusPane(id string) {
 		m.layout.explorerOpen = false
 	}
 
-	m.layout.focus = id
+	m.layout.setFocus(id)
 	m.updateLayout()
 
 	// The keys of this pane apply to the selected row, so it needs a selection.
@@ -278,6 +295,7 @@ func (m *Model) focusPane(id string) {
 func (m *Model) cycleFocus(by int) {
 	layout := m.layout
 	layout.zoomed = false
+	layout.listOpen = true
 	layout.cues = nil
 
 	var paneIDs []string

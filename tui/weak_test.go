@@ -31,7 +31,8 @@ func TestWeakPointIsFixedByOneKey(t *testing.T) {
 
 	p.Keys("esc")
 	p.ClickOn("worker")
-	p.See("F: restart worker when it crashes")
+	p.Keys("f4")
+	p.See("If it crashed: ", "F: restart worker when")
 	p.Keys("F")
 	if !strings.Contains(p.read("graph/Worker/recipe.properties"), "restart = on-failure") {
 		t.Error(p.Screen())

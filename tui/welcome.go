@@ -89,7 +89,7 @@ func (scr *welcomeScreen) welcomeActions() []pane.Action {
 		newAction("welcome.sample", "enter", "Open", openOff, scr.openSelected),
 		newIntentAction("welcome.new", "n", "New application",
 			scr.apps.whyCannotCreate(), scr.apps.newApplicationPrompt()),
-		newAction("welcome.init", "i", "Init a project", scr.apps.whyCannotInit(), scr.apps.askInit),
+		newAction("welcome.init", "i", "Import a project", scr.apps.whyCannotInit(), scr.apps.askInit),
 		newIntentAction("welcome.folder", "o", "Open a folder", "", pane.Ask{
 			Title: "Open a folder",
 			Hint:  "its path",
@@ -196,7 +196,7 @@ func (scr *welcomeScreen) drawIntroduction(g *cell.Grid) int {
 		}
 	}
 
-	paragraph("Design a distributed application, then simulate it before any machine exists.", theme.Text)
+	paragraph("Design an application as a diagram, simulate it, run it, and deploy it.", theme.Text)
 
 	switch {
 	case scr.apps.welcome.list.Len == 0:

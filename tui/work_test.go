@@ -127,7 +127,7 @@ func TestEveryPaneIsReached(t *testing.T) {
 				p.Keys("esc")
 			}
 
-			want := []string{"Topology", "Problems", "Timeline", mainGraph}
+			want := []string{"Diagram", "Problems", "Timeline", mainGraph}
 			if size[0] != 80 || lens == "2" {
 				want = append(want, "Files", "Instances") // on a screen of 80 columns, ^E opens them
 			}
@@ -149,7 +149,7 @@ func TestMouse(t *testing.T) {
 	p.See("━ check.sh")
 	p.ClickOn("2 Run")
 	p.See("[2 Run]")
-	p.ClickOn("F5 run  F6")
+	p.ClickOn("F5 simulate or run")
 	p.See("SIM 0.0s")
 	p.WaitRest()
 
@@ -459,10 +459,10 @@ func TestKeysOfOtherPrograms(t *testing.T) {
 	p := sit(t, "lamp", 80, 24)
 	p.Keys("2")
 	p.See("2# A web application")
-	p.Keys("ctrl+z", "ctrl+k", "i", "q")
+	p.Keys("ctrl+z", "ctrl+k", "i", "ctrl+c")
 	p.See("^Q quits")
 	p.Keys("2")
-	p.See("[2 Run]", "F1 help")
+	p.See("[2 Run]", "? help")
 	p.Keys("/")
 	p.Type("guest")
 	p.See("/app1/tomcat/guestbook")

@@ -50,7 +50,7 @@ func labKinds() []reach.LabKind {
 		{
 			Name:        "containers",
 			Key:         "l",
-			Title:       "Lab: containers, real recipes",
+			Title:       "Run it in containers on this computer (the lab)",
 			Destination: "Containers of this host",
 			Machines:    container.Kind,
 			Recipes:     platform.Run,
@@ -58,7 +58,7 @@ func labKinds() []reach.LabKind {
 		{
 			Name:        "processes",
 			Key:         "p",
-			Title:       "Lab: processes of this host, simulated recipes",
+			Title:       "Run agents as local processes, with simulated recipes",
 			Destination: "Processes of this host, simulated recipes",
 			Machines:    process.Kind,
 			Recipes:     platform.Simulated,
@@ -66,7 +66,7 @@ func labKinds() []reach.LabKind {
 		{
 			Name:     "recipes",
 			Key:      "r",
-			Title:    "Lab: processes of this host, real recipes",
+			Title:    "Run its recipes directly on this computer",
 			Machines: process.Kind,
 			Recipes:  platform.Run,
 		},

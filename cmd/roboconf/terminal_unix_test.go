@@ -94,7 +94,7 @@ func TestTerminalResized(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	term.Shows("main.graph", "Topology", "Problems")
+	term.Shows("main.graph", "Diagram", "Problems")
 	term.Quit()
 }
 

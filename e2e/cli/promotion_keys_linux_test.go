@@ -22,7 +22,7 @@ func TestPromotionByKeys(t *testing.T) {
 	l := newLaptop(t, smallLamp(t))
 	term := clitest.Open(t, l.program, l.dir, 80, 24, l.env...)
 	term.Press("\x1b[15~") // F5
-	term.Shows("Lab: processes")
+	term.Shows("Run agents as local processes")
 	term.Press("p")
 	term.Shows("LAB", "●10/10", "applied")
 

@@ -32,7 +32,7 @@ func TestTerminalStory(t *testing.T) {
 	term.Press("\x1b[15~") // F5
 	term.Shows("Simulation")
 	term.Press("s")
-	term.Shows("at rest", "started")
+	term.Shows("steady", "started")
 	term.Quit()
 	term.IsRestored()
 }

@@ -121,7 +121,7 @@ func (p project) promote(account *ec2test.Account) string {
 		term.Shows(append(more, first)...)
 	}
 
-	press("\x1b[15~", "Lab: containers") // F5
+	press("\x1b[15~", "Run it in containers") // F5
 	press("l", "●2/2", "applied")
 	press("\x0b3", "+ Add an environment") // ^K
 	press("a", "Amazon EC2")

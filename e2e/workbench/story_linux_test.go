@@ -58,7 +58,7 @@ func TestFromNothingToARollbackByKeys(t *testing.T) {
 	u.press("^A")
 	u.paste(program)
 	u.press("^S", "saved app.py")
-	u.press("F5", "Lab: containers")
+	u.press("F5", "Run it in containers")
 	u.press("l", "●14/14", "applied", "127.0.0.1:")
 	testenv.NoRetry(t)
 	u.visit("502 Bad Gateway")

@@ -71,7 +71,7 @@ func (w *workbench) begin(rollBack int) {
 	}
 
 	w.term.Press(keyF5)
-	w.term.Shows("Simulation: virtual time")
+	w.term.Shows("Simulate it: nothing")
 
 	switch p := w.project; {
 	case p.isDeployed:

@@ -72,21 +72,22 @@ func (t Target) Actions(id string) []Action {
 // NoAddress is the reason why an application cannot be opened in the browser.
 const NoAddress i18n.Text = "the application has no published address"
 
-// briefTitles returns the status bar titles of the keys that matter while real programs run, by the name of their
-// action.
+// briefTitles returns the status bar titles of the keys that matter during a run, by the name of their action.
 func (t Target) briefTitles(s manager.Status) map[string]i18n.Text {
 	switch {
-	case t.View == nil || !t.View.Real || t.Off != "":
+	case t.View == nil || t.Off != "":
 		return nil
 	case !IsWorking(s):
 		return map[string]i18n.Text{
 			"why": "[[key]]why", "start": "[[key]]start", "log": "[[key]]logs", "outside": "[[key]]editor",
 		}
+	case !t.View.Real:
+		return map[string]i18n.Text{"stop": "[[key]]stop", "restart": "[[key]]restart", "break": "[[key]]faults"}
 	}
 
 	return map[string]i18n.Text{
-		"restart": "[[key]]restart", "log": "[[key]]logs", "shell": "[[key]]exec", "browse": "[[key]]browser",
-		"outside": "[[key]]editor",
+		"stop": "[[key]]stop", "restart": "[[key]]restart", "log": "[[key]]logs", "shell": "[[key]]exec",
+		"browse": "[[key]]browser", "outside": "[[key]]editor",
 	}
 }
 

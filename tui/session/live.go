@@ -125,7 +125,7 @@ func (s *Session) speedText() i18n.Text {
 	case s.atRest && slices.ContainsFunc(s.world.Statuses(), hasPendingRequest):
 		return "a request waits"
 	case s.atRest:
-		return "at rest"
+		return "steady"
 	case s.speed == 0:
 		return i18n.Raw("xmax")
 	}

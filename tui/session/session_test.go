@@ -156,7 +156,7 @@ func TestRest(t *testing.T) {
 	s, w := begin(5)
 	w.quiet = true
 	s.Advance(time.Second)
-	if s.Awake() || s.View().Pace.String() != "at rest" {
+	if s.Awake() || s.View().Pace.String() != "steady" {
 		t.Fatal("a quiet world does not come to rest")
 	}
 

@@ -72,8 +72,16 @@ var All = []Setting{
 	}, "the former name of live-reload, which counts only without it"},
 	{"session", []Value{
 		{"restore", "restore the last session: files, cursor, selection, layout"},
-		{"fresh", "show the graph"},
+		{"fresh", "start with the default layout"},
 	}, "what to show when a project opens"},
+	{OpenName, []Value{
+		{"diagram", "the diagram of its services"},
+		{"text", "the text of its graph"},
+	}, "the pane on which a project opens if there is no session to restore"},
+	{GuideName, []Value{
+		{"on", "a line shows the path from design to deployment, and the next step"},
+		{"off", "the panes get that line"},
+	}, "the guide above the status bar"},
 	{"wrap", []Value{
 		{"off", "cut long lines at the edge of the pane"},
 		{"on", "continue long lines on the next row"},
@@ -94,8 +102,12 @@ var All = []Setting{
 	}, "how to notify you that a long task has ended while you work elsewhere"},
 }
 
-// LiveReloadName is the name of the setting for live reload.
-const LiveReloadName = "live-reload"
+// The names of settings that other packages read.
+const (
+	LiveReloadName = "live-reload"
+	OpenName       = "open"
+	GuideName      = "guide"
+)
 
 // LiveReload reports whether the values of settings turn live reload on.
 func LiveReload(values map[string]string) bool {

@@ -27,7 +27,7 @@ func Open(t testing.TB, program, dir string, columns, lines int, env ...string) 
 	term := Start(t, exec.Command(program, dir), columns, lines, env...)
 	// The workbench returns to the Promote tab if the user left it there.
 	opened := func(screen string) bool {
-		return strings.Contains(screen, "main.graph") || strings.Contains(screen, "[3 Promote]")
+		return strings.Contains(screen, "main.graph") || strings.Contains(screen, "[3 Deploy]")
 	}
 	if err := term.Wait(Context(t), opened); err != nil {
 		t.Fatalf("waiting for the application: %v", err)

@@ -116,8 +116,8 @@ func New() *Pane { return &Pane{} }
 // ID returns "promote".
 func (p *Pane) ID() string { return "promote" }
 
-// Title returns "Promote".
-func (p *Pane) Title() i18n.Text { return "Promote" }
+// Title returns "Deploy".
+func (p *Pane) Title() i18n.Text { return "Deploy" }
 
 // Update handles keys, the mouse and notifications from the root model.
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {

@@ -1,9 +1,12 @@
 package topology
 
 import (
+	"slices"
+
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/diagram"
+	"github.com/roboconf/workbench/model/services"
 	"github.com/roboconf/workbench/tui/pane"
 )
 
@@ -89,6 +92,22 @@ func (p *Pane) cycleSelection(by int) []pane.Intent {
 	}
 
 	return p.selectBox((i + by + n) % n)
+}
+
+// SelectEntry selects the service that users reach first, or else the first service, so that the keys for a service
+// work from the start.
+func (p *Pane) SelectEntry() []pane.Intent {
+	if p.subject != subjectServices || p.services == nil || len(p.services.Services) == 0 {
+		return nil
+	}
+
+	all := p.services.Services
+	entry := max(slices.IndexFunc(all, func(s services.Service) bool { return s.Entry }), 0)
+	p.selectedID = p.representative(all[entry].Name)
+	p.pendingSelection = ""
+	p.highlightWires()
+
+	return []pane.Intent{pane.Select{Instance: p.selectedID}}
 }
 
 // selectBox selects a box and shares the selection with the other panes.

@@ -85,8 +85,8 @@ func (p *Pane) ID() string { return "topology" }
 // Typing reports whether the filter has the focus.
 func (p *Pane) Typing() bool { return p.typing }
 
-// Title returns "Topology".
-func (p *Pane) Title() i18n.Text { return "Topology" }
+// Title returns "Diagram".
+func (p *Pane) Title() i18n.Text { return "Diagram" }
 
 // State returns the subject and the zoom level, for the status bar.
 func (p *Pane) State() i18n.Text {
@@ -94,7 +94,6 @@ func (p *Pane) State() i18n.Text {
 		map[subject]i18n.Text{
 			subjectInstances: "instances",
 			subjectTypes:     "components",
-			subjectServices:  "services",
 		}[p.subject],
 		map[diagram.Zoom]i18n.Text{diagram.Machines: "machines only", diagram.Details: "with details"}[p.zoom],
 	}
