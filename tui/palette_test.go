@@ -19,7 +19,7 @@ func TestThePaletteListsNoActionTwice(t *testing.T) {
 			listed[item.Title] = true
 		}
 
-		if !listed["Deploy and start all below"] {
+		if !listed["Deploy and start with children"] {
 			t.Errorf("after %v, the palette lacks an action that several panes share", keys)
 		}
 	}
