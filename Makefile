@@ -172,7 +172,7 @@ generate: ## write the generated files again
 	go generate $(CATALOGUE)
 	go test -run Fresh $(DOCUMENTED) -update
 
-screenshots: ## paint the pictures of docs/screenshots.md again
+screenshots: ## paint the images of docs/screenshots.md again
 	go test -run FreshScreenshots ./tui -update
 
 bench: e2e-setup ## run the benchmarks; compare two runs with: go tool -modfile=tools/go.mod benchstat OLD NEW
