@@ -48,6 +48,8 @@ func TestTyping(t *testing.T) {
 		"$ false":                                     "want exit code 0",
 		"$ true # exit code 1":                        "want exit code 1",
 		"$ cat # asks for more":                       "no answer",
+		"$ exit 1\nearlier":                           "",
+		"$ exit 1\nlater":                             `lacks "later"`,
 		"output":                                      "needs a command",
 	} {
 		page, err := parse(files + "~~~console\n" + block + "\n~~~")
@@ -59,6 +61,7 @@ func TestTyping(t *testing.T) {
 		shell := Shell{Dir: t.TempDir(), Env: os.Environ()}
 		shell.Actual = map[string]string{"HOST": "here"}
 		shell.Answers = map[string]string{"the key": "sesame"}
+		shell.Recorded = map[string]string{"exit 1": "earlier\n"}
 		shell.Type(r, page)
 		if (r.failures == "") != (failure == "") || !strings.Contains(r.failures, failure) {
 			t.Errorf("%q fails with %q, want %q", block, r.failures, failure)

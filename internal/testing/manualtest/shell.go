@@ -29,8 +29,11 @@ type Shell struct {
 	Actual map[string]string
 	// Answers contains the input for commands, keyed by what follows "asks for " in their comment.
 	Answers map[string]string
-	Before  func(command string)         // optional
-	After   func(command, output string) // optional
+	// Recorded contains the output of commands that several pages show, but that can run only once. Such a command is
+	// not run again; what the page shows is compared with the recorded output.
+	Recorded map[string]string
+	Before   func(command string)         // optional
+	After    func(command, output string) // optional
 }
 
 // session is the state of a shell during one page.
@@ -115,6 +118,11 @@ func appendToFile(file, text string) error {
 
 // runToCompletion runs the command of a step, and checks its exit code and its output.
 func (x *session) runToCompletion(step Step) error {
+	if output, recorded := x.Recorded[step.Command]; recorded {
+		x.expectOutput(step, output)
+		return nil
+	}
+
 	begun := time.Now()
 
 	p, err := x.startCommand(step, "")
@@ -133,11 +141,15 @@ func (x *session) runToCompletion(step Step) error {
 		x.After(step.Command, p.String())
 	}
 
-	if err := step.checkOutput(p.String(), x.stepText(step)); err != nil {
+	x.expectOutput(step, p.String())
+	return nil
+}
+
+// expectOutput fails the test unless the output is what the step shows.
+func (x *session) expectOutput(step Step, output string) {
+	if err := step.checkOutput(output, x.stepText(step)); err != nil {
 		x.t.Errorf("%s: %s: %v", step.Place, step.Command, err)
 	}
-
-	return nil
 }
 
 // process is a command that has been started.
