@@ -32,6 +32,10 @@ func DeployCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"\n" +
 			"Create an environment with roboconf env add. If the project has only one, you can leave out its name.\n" +
 			"\n" +
+			"The simplest environment is a single server that you reach with SSH. " +
+			"Create it with roboconf env add prod --on ssh --hosts USER@HOST --domain NAME. " +
+			"The first deployment then installs Docker there and sets up HTTPS for the domain.\n" +
+			"\n" +
 			"A routine update asks for yes or no. You must type the name of the environment if the plan causes downtime " +
 			"or can lose data, or if the environment is protected. In scripts, -y approves every plan that cannot lose " +
 			"data, and --apply approves exactly one plan.\n" +
@@ -77,7 +81,8 @@ func PushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "push [DIR] [ENVIRONMENT]",
 		Short: "Like deploy, with stricter defaults for scripts",
-		Long: "Does the same as roboconf deploy, with three differences. The environment must always be named. " +
+		Long: "Deploys to a single server with HTTPS, to SSH hosts, to a cloud or to a cluster. " +
+			"It does the same as roboconf deploy, with three differences. The environment must always be named. " +
 			"A failed release is only rolled back with --or-back, or if the environment has rollback = true. " +
 			"And --yes only approves a plan that stops nothing; --upgrade is what -y is for deploy.\n" +
 			"\n" +
