@@ -57,6 +57,13 @@ func newBed(t testing.TB) *bed { return newBedWith(t, manualtest.TutorialFiles(t
 
 // newBedWith is newBed for a project with other files.
 func newBedWith(t testing.TB, files map[string]string) *bed {
+	b := newBedBeforeInit(t, files)
+	b.run("roboconf", "init")
+	return b
+}
+
+// newBedBeforeInit returns bare hosts, and a project that has no model yet.
+func newBedBeforeInit(t testing.TB, files map[string]string) *bed {
 	e2e.Curl.Require(t)
 	program := e2e.Pebble.Require(t)
 	b := &bed{project: newSource(t, "notes", files), hosts: hosttest.StartServers(t, 3), tools: t.TempDir()}
@@ -91,7 +98,6 @@ func newBedWith(t testing.TB, files map[string]string) *bed {
 		},
 	}}
 
-	b.run("roboconf", "init")
 	return b
 }
 
@@ -137,11 +143,16 @@ func (b *bed) useAuthority(p *project) {
 	p.write(prodFile, p.read(prodFile)+"tls.acme = https://"+b.other+":14000/dir\ntls.acme.roots = /srv/acme.pem\n")
 }
 
-// useClone continues in a clone of the project, with an empty home folder.
-func (b *bed) useClone() {
+// commit commits all files of the project.
+func (b *bed) commit(subject string) {
 	b.run("git", "add", ".")
 	b.run("git", "-c", "user.name=Ann", "-c", "user.email=ann@example.com",
-		"commit", "-q", "--no-gpg-sign", "-m", "next")
+		"commit", "-q", "--no-gpg-sign", "-m", subject)
+}
+
+// useClone continues in a clone of the project, with an empty home folder.
+func (b *bed) useClone() {
+	b.commit("next")
 
 	clone := newEmptyProject(b.t, "clone")
 	clone.run("git", "clone", "--quiet", b.dir, ".")
