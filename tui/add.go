@@ -90,12 +90,11 @@ func (ap *appController) writeFiles(what i18n.Text, write func(context.Context) 
 // built-in packages.
 func (ap *appController) listPackages() {
 	ws := ap.ws
-	project := ap.projectDir()
 	ap.queueCmd(func() tea.Msg {
 		var forms []*addForm
 		d, err := edit.Open(ws.Dir())
 		if err == nil {
-			forms = addForms(d, ws.Snapshot(), project)
+			forms = addForms(d, ws.Snapshot())
 		}
 
 		return callbackMsg(func() {
@@ -116,8 +115,9 @@ func (ap *appController) offerForms(title i18n.Text, forms []*addForm) {
 	var items []overlay.Item
 	for _, f := range forms {
 		items = append(items, overlay.Item{
-			Title:  f.title,
-			Detail: f.detail.MapRaw(oneLine),
+			Title:    f.title,
+			Detail:   f.detail.MapRaw(oneLine),
+			Keywords: f.keywords,
 			Do: func() []pane.Intent {
 				f.open(ap)
 				return nil
@@ -130,10 +130,21 @@ func (ap *appController) offerForms(title i18n.Text, forms []*addForm) {
 
 // addForm asks the user for the options of a package or service, and recomputes the change after each answer.
 type addForm struct {
-	name          string
-	title, detail i18n.Text
+	name                    string
+	title, detail, keywords i18n.Text // its entry in the list of forms
+	// heading is the title of the open form. If it is empty, it is derived from the name.
+	heading i18n.Text
 	// fields contains the fields with their initial values.
 	fields []overlay.Field
+	// derived has, by field ID, the values that result from the change. A field without an answer shows its derived
+	// value. Only the IDs that are present are kept up to date.
+	derived map[string]string
+	// editsService is true if the form changes an existing service. An empty answer then clears a setting.
+	editsService bool
+	// intro is shown while the form changes nothing.
+	intro []i18n.Text
+	// links has the intents of the fields that are links, by field ID.
+	links map[string]pane.Intent
 	// skipPreview makes the button write the change without showing the files first.
 	skipPreview bool
 	// buildEdit returns the edit that the answers describe, and the arguments of the equivalent "roboconf add" command.
@@ -148,6 +159,9 @@ type addForm struct {
 	invalidField string
 	change       *edit.Change
 	args         []string
+	// refusal is the last error if it has a fix. acceptedFixes are the refusals whose fix the user has chosen.
+	refusal       *edit.FixableError
+	acceptedFixes []*edit.FixableError
 }
 
 // missingAnswerError reports a required field that has no value.
@@ -167,12 +181,14 @@ func (f *addForm) open(ap *appController) {
 		f.answers[field.ID] = field.Value
 	}
 
-	title := i18n.Textf("Add %s", f.name)
-	if f.name == edit.AppPackage {
-		title = "Add your application"
-	} else if f.name == "" {
-		title = "Add a service"
-	}
+	f.show()
+	f.computeChange("")
+}
+
+// show opens the form, which then waits for its content.
+func (f *addForm) show() {
+	ap := f.apps
+	title := cmp.Or(f.heading, i18n.Textf("Add %s", f.name))
 
 	button := i18n.Text("Show the change")
 	accept := f.showPreview
@@ -180,26 +196,44 @@ func (f *addForm) open(ap *appController) {
 		button = "Add"
 		accept = f.writeChange
 	}
+	if f.editsService {
+		button = "Save"
+	}
 
 	f.form = overlay.NewForm(title, button, "Computing the change...", overlay.FormActions{
 		Retry:  func() { f.computeChange(f.invalidField) },
 		Accept: accept,
-		Change: func(id, value string) {
-			f.answers[id] = value
-			if id == sourceField && value != "" {
-				f.answers[id] = ap.expandPath(value)
-			}
-			f.computeChange(id)
+		Change: f.setAnswer,
+		Follow: func(id string) { ap.dispatch(f.links[id]) },
+		Fix: func() {
+			f.acceptedFixes = append(f.acceptedFixes, f.refusal)
+			f.computeChange(f.invalidField)
 		},
 	})
 
+	f.form.Brief = f.skipPreview
 	ap.pushOverlay(f.form)
 
 	if f.skipPreview {
 		ap.serviceForm = f.form
 	}
+}
 
-	f.computeChange("")
+// setAnswer records the value of a field, and computes the change again.
+func (f *addForm) setAnswer(id, value string) {
+	f.answers[id] = value
+	f.acceptedFixes = nil
+
+	switch {
+	case id == sourceField && value != "":
+		f.answers[id] = f.apps.expandPath(value)
+	case id == kindField: // the kind and the port follow from each other
+		delete(f.answers, portField)
+	case id == portField:
+		delete(f.answers, kindField)
+	}
+
+	f.computeChange(id)
 }
 
 // computeChange computes the change in the background. changedField is the ID of the field that the user has edited, or
@@ -217,10 +251,22 @@ func (f *addForm) computeChange(changedField string) {
 		return
 	}
 
+	for _, fix := range f.acceptedFixes {
+		apply = fix.Resolve(apply)
+	}
+
 	f.apps.queueCmd(func() tea.Msg {
 		var change *edit.Change
+		var settings []edit.Setting
 		if err == nil {
-			change, err = draftChange(dir, lang, apply)
+			change, err = draftChange(dir, lang, func(ctx context.Context, d *edit.Draft) error {
+				if err := apply(ctx, d); err != nil {
+					return err
+				}
+
+				settings = d.SubjectSettings()
+				return nil
+			})
 		}
 
 		return callbackMsg(func() {
@@ -230,6 +276,13 @@ func (f *addForm) computeChange(changedField string) {
 
 			f.change = change
 			f.args = args
+			f.refusal, _ = errors.AsType[*edit.FixableError](err)
+
+			for _, s := range settings {
+				if _, ok := f.derived[string(s.Key)]; ok {
+					f.derived[string(s.Key)] = s.Value
+				}
+			}
 
 			if err == nil {
 				f.invalidField = ""
@@ -269,8 +322,17 @@ func draftChange(dir string, lang diag.Language, apply func(context.Context, *ed
 func (f *addForm) formContent(err error) overlay.FormContent {
 	c := overlay.FormContent{Failed: err != nil, Wrong: f.invalidField}
 	for _, field := range f.fields {
-		field.Value = f.answers[field.ID]
-		c.Fields = append(c.Fields, field)
+		if answer, ok := f.answers[field.ID]; answer != "" || (ok && f.editsService) {
+			field.Value = answer
+		} else if !field.Link {
+			field.Value = f.derived[field.ID]
+		}
+
+		c.Fields = append(c.Fields, describeKind(field))
+	}
+
+	if f.refusal != nil {
+		c.Remedy = f.refusal.Remedy.MapRaw(oneLine)
 	}
 
 	if m, ok := errors.AsType[missingAnswerError](err); ok {
@@ -281,6 +343,10 @@ func (f *addForm) formContent(err error) overlay.FormContent {
 	if err != nil {
 		c.Lines = []i18n.Text{i18n.FromError(err).MapRaw(sanitize.Plain)}
 		return c
+	}
+
+	if len(f.change.Files) == 0 {
+		c.Lines = slices.Clone(f.intro)
 	}
 
 	for _, caution := range f.change.Cautions {

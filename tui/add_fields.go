@@ -43,7 +43,7 @@ var serviceFields = []overlay.Field{
 
 // addForms returns the form for the user's own program, one form for each package that adds something, and the forms
 // for a command and an image.
-func addForms(d *edit.Draft, snap *workspace.Snapshot, project string) []*addForm {
+func addForms(d *edit.Draft, snap *workspace.Snapshot) []*addForm {
 	forms := []*addForm{appForm(d, snap)}
 	for _, e := range edit.List(d) {
 		p := catalogue.Find(e.Name)
@@ -63,7 +63,7 @@ func addForms(d *edit.Draft, snap *workspace.Snapshot, project string) []*addFor
 	}
 
 	slices.SortFunc(forms[1:], func(a, b *addForm) int { return strings.Compare(a.name, b.name) })
-	return append(forms, customServiceForms(snap.Result, project)[:2]...)
+	return append(forms, commandForm(snap.Result, edit.WebRole), imageForm(snap.Result))
 }
 
 // sourceFolders returns the folders of the application that have a Procfile. The paths are relative to the model, and
@@ -118,6 +118,7 @@ func appForm(d *edit.Draft, snap *workspace.Snapshot) *addForm {
 	f := &addForm{
 		name:      edit.AppPackage,
 		title:     "Your application",
+		heading:   "Add your application",
 		detail:    "with its processes, behind a balancer",
 		fields:    []overlay.Field{source, name, form},
 		buildEdit: buildAppEdit,

@@ -141,7 +141,7 @@ func TestAFormCompletesFoldersAndChoices(t *testing.T) {
 
 func TestDesignKeepsKeysThatAreTypedAhead(t *testing.T) {
 	p := designShop(t)
-	p.TypeAhead("a\npython3 mail.py\n\n>apostgresql\n\nahaproxy\n\n")
+	p.TypeAhead("aworker\npython3 mail.py\n\n>apostgresql\n\nahaproxy\n\n")
 	if got := p.connections(); got != "haproxy>web mail>postgresql web>postgresql worker>postgresql" {
 		t.Errorf("the connections are %s", got)
 	}
@@ -149,7 +149,7 @@ func TestDesignKeepsKeysThatAreTypedAhead(t *testing.T) {
 	p.TypeAhead(">\n\n") // they do not close the refusal
 	p.See("Nothing was changed")
 	p.Keys("esc")
-	p.See("a add", "m connect", "> replicas", "W weak points")
+	p.See("a add", "m connect", "e edit", "> replicas")
 	p.TypeAhead("aImage\na b\n\nc\n\n")
 	p.See("is no image")
 }
@@ -164,12 +164,14 @@ func TestDesignAsksAgainForAName(t *testing.T) {
 }
 
 func TestDesignWithoutAScreen(t *testing.T) {
-	said, dir := speak(t, "hello", "en", "topology.add", "2", "busybox", "7", `A="x y" B=1`, "8",
-		"topology.add", "1", "python3 worker.py", "7", "topology.remove wroker", "topology.more busybox",
+	said, dir := speak(t, "hello", "en", "topology.add", "Image", "busybox", "8", `A="x y" B=1`, "9",
+		"topology.edit busybox", "1", "busybox:1", "11",
+		"topology.add", "1", "python3 worker.py", "9", "topology.remove wroker", "topology.more busybox",
 		"topology.rename worker mail")
 	recipe, _ := os.ReadFile(filepath.Join(dir, "graph", "Busybox", "recipe.properties"))
 	if strings.Contains(said, "Computing") || !strings.Contains(said, "busybox has 2 replicas") ||
-		!strings.Contains(said, "renamed worker to mail") || !strings.Contains(string(recipe), "env.A = x y\n") {
+		!strings.Contains(said, "renamed worker to mail") || !strings.Contains(string(recipe), "env.A = x y\n") ||
+		!strings.Contains(string(recipe), "image = busybox:1\n") {
 		t.Errorf("%s\n%s", said, recipe)
 	}
 }
@@ -218,4 +220,119 @@ func TestUndoAndRedoKeepFilesThatWereEditedSince(t *testing.T) {
 			t.Errorf("%s, but files were written", want)
 		}
 	}
+}
+
+func TestEverydayWordsFindWhatToAdd(t *testing.T) {
+	for language, words := range map[string]map[string]string{
+		"LANG=en_GB.UTF-8": {
+			"gateway": "gateway", "load balancer": "gateway", "proxy": "haproxy", "api": "Web service or API",
+			"worker": "Worker", "queue": "rabbitmq", "database": "(database)", "db": "(database)", "cache": "(cache)",
+			"command": "Web service or API",
+		},
+		"LANG=fr_FR.UTF-8": {
+			"passerelle": "passerelle", "répartiteur": "passerelle", "équilibreur": "passerelle", "api": "Service web",
+			"worker": "Worker", "file": "rabbitmq", "base de données": "(base de données)", "gateway": "passerelle",
+		},
+	} {
+		p := sit(t, "hello", 80, 24, language)
+		for word, want := range words {
+			p.Keys("ctrl+k", "t", "a")
+			p.Type(word)
+			if first := strings.Split(p.Screen(), "\n")[4]; !strings.Contains(first, want) {
+				t.Errorf("%q finds %s, want %s", word, first, want)
+			}
+			p.Keys("esc")
+		}
+	}
+}
+
+func TestAGatewayKeepsTwoAPIsApart(t *testing.T) {
+	p := designShop(t)
+	p.Type("a\npython3 users.py")
+	p.Keys("down", "down")
+	p.Type("9000\n")
+	p.See("python3 users.py ", "a web service or API", "port 9000", "until you connect a gateway")
+	p.Type("\nagateway\n")
+	p.See("web, users", "sends requests to web", "sends the requests for users.localhost to users")
+	p.Keys("enter")
+	if got := p.connections(); strings.Count(got, ">web")+strings.Count(got, ">users") != 2 {
+		t.Errorf("the connections are %s", got)
+	}
+}
+
+func TestTheKindOfAServiceCanBeChosen(t *testing.T) {
+	p := designShop(t)
+	p.Type("a\npython3 seed.py")
+	p.Keys("up", "left")
+	p.See("it is a job")
+	p.Keys("end", "enter")
+	p.See("added seed")
+	if code := p.read("seed.py"); strings.Contains(code, "while") || strings.Contains(code, "serve") {
+		t.Errorf("the job does not exit:\n%s", code)
+	}
+}
+
+func TestARefusalOffersItsFix(t *testing.T) {
+	p := designShop(t)
+	p.Type("ahaproxy\n\nmworker\n")
+	p.See("worker has no port for HTTP", "Make worker a web service on port 8000", "Edit worker")
+	p.Keys("enter")
+	p.See("sends the requests for worker.localhost to worker")
+	if !strings.Contains(p.read("worker.py"), "serve_forever") {
+		t.Error("the starter code does not listen")
+	}
+
+	p.Type("apostgresql\n\namariadb\n")
+	p.See("uses postgresql for that already", "[ Disconnect web from postgresql first ]")
+	p.Keys("enter", "enter", "enter")
+	if got := p.connections(); got != "haproxy>web haproxy>worker web>mariadb worker>mariadb" {
+		t.Errorf("the connections are %s", got)
+	}
+
+	p.Keys("delete")
+	p.See("Delete mariadb?", "web needs mariadb")
+}
+
+func TestABoxIsEditedInItsForm(t *testing.T) {
+	p := designShop(t)
+	before := p.files()
+	p.Type("e")
+	p.See("Edit worker", "python3 worker.py", "keeps running, without a port", "[ Save ]")
+	p.Type("\n --fast\tmailer\t\t\t2\t\tDEBUG=1\n\n")
+	p.See("renamed worker to mailer")
+	p.Type("e")
+	p.See("Edit mailer", "python3 worker.py --fast", "DEBUG=1", "Replicas         2")
+	p.Keys("esc", "ctrl+z")
+	if !maps.Equal(before, p.files()) {
+		t.Error("undo has left other files")
+	}
+
+	p.Keys("ctrl+y", "e")
+	p.ClickOn("Code")
+	p.See("waiting for work")
+}
+
+func TestEachBoxOfTheSamplesHasAFormAndADeclaration(t *testing.T) {
+	for _, sample := range []string{"lamp", "iot", "openpaas"} {
+		p := sit(t, sample, 80, 24)
+		r, _ := check.Dir(os.DirFS(p.dir), load.Options{})
+		for range services.Of(r.App).Services {
+			p.Keys("ctrl+k", "t", "tab", "e")
+			p.See("Select a row", "Replicas")
+			p.Keys("end", "up", "enter")
+			p.See("Ln ")
+		}
+	}
+}
+
+func TestTheMenuOfABoxHasStraightColumns(t *testing.T) {
+	p := designShop(t)
+	for y, line := range strings.Split(p.Screen(), "\n") {
+		if before, _, found := strings.Cut(line, "worker"); found {
+			p.Send(tea.MouseClickMsg{X: cell.Width(before), Y: y, Button: tea.MouseRight})
+			break
+		}
+	}
+
+	p.See("e      Edit...", "F2     Rename", "Delete Delete the service", "^Y     Redo")
 }

@@ -13,7 +13,7 @@ func (p *Plain) selectServiceArg(id, words string) (rest string, ok bool) {
 	name, more, _ := strings.Cut(words, " ")
 	s := services.Of(p.model.snap.Result.App).Named(name)
 	switch id {
-	case "topology.more", "topology.fewer", "topology.upgrade", "topology.remove", "topology.fix":
+	case "topology.edit", "topology.more", "topology.fewer", "topology.upgrade", "topology.remove", "topology.fix":
 		if s == nil {
 			p.printf("there is no service %s%s", name, "")
 			return "", false

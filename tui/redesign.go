@@ -11,7 +11,6 @@ import (
 	"github.com/roboconf/workbench/catalogue/edit"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/tui/pane"
 )
 
@@ -19,7 +18,7 @@ import (
 type editFunc = func(context.Context, *edit.Draft) error
 
 // editApplication computes a change in the background, lets the user confirm its cautions, and writes it as one step
-// that can be undone. The status bar shows the title that apply has passed to Draft.Entitle. Edits that arrive in the
+// that can be undone. The status bar shows the title that apply has passed to Draft.SetTitle. Edits that arrive in the
 // meantime are queued.
 func (ap *appController) editApplication(apply editFunc) {
 	if ap.editInProgress {
@@ -40,13 +39,14 @@ func (ap *appController) editApplication(apply editFunc) {
 				return
 			}
 
-			ask := pane.Confirm{Title: "Change the application?", Then: func() []pane.Intent {
+			question := cmp.Or(change.Question, "Change the application?").MapRaw(oneLine)
+			ask := pane.Confirm{Title: question, Then: func() []pane.Intent {
 				ap.writeChange(change, nil)
 				return nil
 			}}
 
-			if change.Title != "" {
-				ask.Lines = []i18n.Text{i18n.Textf("If you agree: %s", change.Title.MapRaw(oneLine))}
+			if change.Question == "" && change.Title != "" {
+				ask.Lines = []i18n.Text{i18n.Textf("Result: %s", change.Title.MapRaw(oneLine))}
 			}
 
 			for _, caution := range change.Cautions {
@@ -97,7 +97,7 @@ func (ap *appController) runEditStep(work func() error, then func()) {
 			case ap.ws != ws:
 				// The user has opened another application in the meantime.
 			case err != nil:
-				ap.dispatch(pane.Read{Title: "Nothing was changed", Text: i18n.FromError(err).MapRaw(sanitize.Plain)})
+				ap.showRefusal(err)
 			default:
 				then()
 			}

@@ -85,8 +85,7 @@ func (ed *serviceEditor) moveContainerPort(s *services.Service, port uint16) {
 		}
 	}
 
-	ed.removeEntries(s.Component, "exports", `^port\b`)
-	ed.addEntries(s.Component, "exports", "port = "+number)
+	ed.setExport(s.Component, "port", number)
 }
 
 // onBalancer returns the port mapping with which a balancer takes over that of a backend, or "" for "".

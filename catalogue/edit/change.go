@@ -28,6 +28,8 @@ type Change struct {
 	// a file that was created for the user's code. Each may be empty.
 	Title         i18n.Text
 	Subject, Code string
+	// Question asks the user whether to make the edit despite its cautions. It may be empty.
+	Question i18n.Text
 
 	dir      string
 	language diag.Language
@@ -55,6 +57,8 @@ func (d *Draft) Finish() (*Change, error) {
 	}
 
 	c := &Change{Notes: d.notes, Cautions: d.cautions, Title: d.title, Subject: d.subject, Code: d.code, dir: d.dir}
+	c.Question = d.question
+
 	for _, p := range slices.Concat(d.original.Packages, d.Model().Packages) {
 		if d.original.Package(p.Name) == nil || d.Model().Package(p.Name) == nil {
 			c.packageDirs = append(c.packageDirs, p.Dir)

@@ -43,9 +43,9 @@ type Draft struct {
 	notes, cautions []i18n.Text
 	// conflicts lists the edits of generated files that were kept although their program has changed.
 	conflicts []i18n.Text
-	// title, subject and code are copied into the Change.
-	title         i18n.Text
-	subject, code string
+	// title, question, subject and code are copied into the Change.
+	title, question i18n.Text
+	subject, code   string
 }
 
 // Open returns a draft of the application in dir. It first rolls back any change that a killed process left half
@@ -73,8 +73,7 @@ func OpenFS(dir string, fsys fs.FS) (*Draft, error) {
 	}
 
 	if d.original.Broken || d.original.Unsettled {
-		return nil, i18n.Errorf("the files have mistakes; correct them first:\n%s",
-			formatProblems(severeProblems(d.originalProblems)))
+		return nil, MistakesError{formatProblems(severeProblems(d.originalProblems))}
 	}
 
 	text, _, err := textfile.Read(d.files, packages.LockFile)

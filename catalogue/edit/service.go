@@ -44,8 +44,7 @@ func (d *Draft) findService(name string) (*services.Service, error) {
 
 	for _, i := range model.Walk(d.Model().App.Instances) {
 		if d.graph().Component(i.Component) == nil {
-			return nil, i18n.Errorf("the files have mistakes; correct them first:\n%s",
-				formatProblems(severeProblems(d.originalProblems)))
+			return nil, MistakesError{formatProblems(severeProblems(d.originalProblems))}
 		}
 	}
 

@@ -27,12 +27,14 @@ type Own struct {
 	Image, Folder, Command string
 	// Port is the port on which the service listens, or 0 for none. The program in a Folder determines its own port.
 	Port uint16
+	// Job is true if the service runs to completion. A job has no Port.
+	Job bool
 	// On is the path of an existing machine for the service. If it is empty, a new machine is added.
 	On string
 	// Needs lists what the service uses: existing services of the application, or packages to add.
 	Needs []string
-	// Variables are the environment variables of an Image, as NAME=VALUE. Packages are the Debian packages for a
-	// Command.
+	// Variables are the environment variables of an Image or a Command, as NAME=VALUE. Packages are the Debian
+	// packages for a Command.
 	Variables, Packages []string
 }
 
@@ -76,10 +78,21 @@ func (d *Draft) AddOwn(ctx context.Context, o Own) error {
 		return ed.err
 	}
 
+	if o.Job {
+		ed.setJob(component, true)
+	}
+	if o.Image == "" && len(o.Variables) > 0 {
+		ed.addVariables(d.Services().At(added[0]), o.Variables)
+	}
+
 	ed.exposeWebServer(d.Services().At(added[0]))
 
 	for _, need := range o.Needs {
 		ed.connectToDependency(ctx, added, need)
+	}
+
+	if s := d.Services().At(added[0]); o.Port != 0 && !s.Entry && len(d.Services().BalancersOf(s.Name)) == 0 {
+		ed.note("users cannot reach it until you connect a gateway to it")
 	}
 
 	d.SetTitle(added[0], "added %s", o.Name)
@@ -91,8 +104,8 @@ func (d *Draft) AddOwn(ctx context.Context, o Own) error {
 	return ed.err
 }
 
-// defaultName derives a service name from the image, the folder or the script. It falls back to "site", "web" or
-// "worker".
+// defaultName derives a service name from the image, the folder or the script. It falls back to "site", "web",
+// "job" or "worker".
 func (o Own) defaultName() string {
 	name := kebabCase(stemOf(scriptOf(o.Command)))
 	switch {
@@ -111,6 +124,8 @@ func (o Own) defaultName() string {
 		return "site"
 	case o.Port != 0:
 		return webProcess
+	case o.Job:
+		return "job"
 	}
 
 	return "worker"
@@ -178,28 +193,34 @@ func (ed *serviceEditor) declareImage(component string, o Own) {
 	ed.declareOwn(component, "installer: script", o.Port)
 	file := recipeOf(component)
 
-	if strings.ContainsAny(o.Image, " \t") {
-		ed.refuse("%q is no image; write its name, such as nginx:alpine", o.Image)
-	}
-
-	ed.setKey(file, image.KeyImage, o.Image)
-
-	if needsShell(o.Command) {
-		ed.refuse("no shell reads the command of an image; close its quotes, or write: sh -c '...'")
-	}
-
-	ed.setKey(file, image.KeyCommand, cmp.Or(literalDollars.Replace(o.Command), compose.DurableCommand(o.Image)))
+	ed.setImage(file, o.Image)
+	ed.setImageCommand(file, cmp.Or(o.Command, compose.DurableCommand(o.Image)))
 
 	for _, v := range o.Variables {
-		name, value, _ := strings.Cut(v, "=")
+		name, value := ed.parseVariable(v)
 		ed.setKey(file, image.KeyEnv+name, literalDollars.Replace(value))
-		if !envName.MatchString(name) || value == "" {
-			ed.refuse("%q is no variable; write NAME=VALUE", v)
-		}
 	}
 
 	ed.setKey(file, image.KeyAliases, kebabCase(o.Name))
 	ed.setKey(file, image.KeyRestart, image.RestartAlways)
+}
+
+// setImage writes the name of an image into a recipe.
+func (ed *serviceEditor) setImage(file, name string) {
+	if name == "" || strings.ContainsAny(name, " \t") {
+		ed.refuse("%q is no image; write its name, such as nginx:alpine", name)
+	}
+
+	ed.setKey(file, image.KeyImage, name)
+}
+
+// setImageCommand writes the command of an existing image into a recipe. Such an image may have no shell.
+func (ed *serviceEditor) setImageCommand(file, command string) {
+	if needsShell(command) {
+		ed.refuse("no shell reads the command of an image; close its quotes, or write: sh -c '...'")
+	}
+
+	ed.setKey(file, image.KeyCommand, literalDollars.Replace(command))
 }
 
 // addInstance adds the instance of a new component, on the machine that o.On names or on a new machine.
@@ -231,8 +252,13 @@ func (ed *serviceEditor) addInstance(component string, o Own) {
 		ed.note("%s runs on the machine %s", o.Name, machine)
 	}
 
-	if o.Port != 0 {
+	switch {
+	case o.Port != 0:
 		ed.note("it has to listen on 0.0.0.0, port %d", o.Port)
+	case o.Job:
+		ed.note("it is a job: it runs once for each deployment, and exits")
+	case o.Image == "":
+		ed.note("it is a worker: it keeps running, and has no port")
 	}
 }
 
@@ -243,7 +269,6 @@ func (ed *serviceEditor) exposeWebServer(s *services.Service) {
 	case !ed.speaksHTTP(s) || ed.hasBackends():
 	case ed.balancer() != nil:
 		ed.addBackend(ed.balancer(), s)
-		ed.note("%s", ed.title)
 	case !slices.ContainsFunc(ed.Services().Services, func(o services.Service) bool {
 		return len(ed.publishedPorts(&o)) > 0
 	}):
@@ -344,10 +369,11 @@ func (d *Draft) UpgradeService(ctx context.Context, name string) error {
 			err := d.Upgrade(ctx, []catalogue.Ref{{Location: p.Name}})
 			d.cautions = append(d.cautions, d.notes...)
 			d.notes = nil
+			d.question = i18n.Textf("Upgrade the package %s?", p.Name)
 			d.SetTitle(firstReplicaPath(s), "upgraded the package %s", p.Name)
 			return err
 		}
 	}
 
-	return i18n.Errorf("%s does not come from a package", name)
+	return i18n.Errorf("%s does not come from a package; edit it to change its image or its command", name)
 }

@@ -50,13 +50,18 @@ func (ed *serviceEditor) declareCommand(ctx context.Context, component string, o
 		ed.declareOwn(component, "installer: script", o.Port)
 		ed.setSource(component, dir)
 		if o.Port != 0 {
-			o.Command = `export PORT="$port"; ` + o.Command
+			o.Command = exportPort + o.Command
 		}
 		ed.setKey(recipeOf(component), load.KeyRun, o.Command)
 	}
 
+	ed.addPackages(program, slices.Concat(packagesFor(o.Command), o.Packages))
+}
+
+// addPackages adds Debian packages to the recipe of a program.
+func (ed *serviceEditor) addPackages(program string, names []string) {
 	have := ed.declaredPackages(program)
-	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(have, packagesFor(o.Command), o.Packages))))
+	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(have, names))))
 	if len(all) > len(have) {
 		ed.setKey(recipeOf(program), load.KeyPackages, strings.Join(all, ", "))
 	}
@@ -64,6 +69,9 @@ func (ed *serviceEditor) declareCommand(ctx context.Context, component string, o
 		ed.note("it gets the Debian packages %s", strings.Join(all, ", "))
 	}
 }
+
+// exportPort begins the run key of a web service, so that its command gets the variable PORT.
+const exportPort = `export PORT="$port"; `
 
 // inProject reports whether the project has a file.
 func (d *Draft) inProject(name string) bool {
@@ -131,12 +139,7 @@ func (ed *serviceEditor) declareLike(component string, like *model.Component, o 
 	others := slices.DeleteFunc(slices.Collect(maps.Keys(spec.Values)), sharedKey.MatchString)
 	ed.setText(file, withoutKeys(ed.text(spec.File), append(others, image.KeyEnv+"PORT")...))
 
-	command := o.Command
-	if strings.ContainsAny(command, "$;&|<>*=`#~(") {
-		command = "sh -c '" + strings.NewReplacer("'", `'"'"'`, "$", "$$").Replace(command) + "'"
-	}
-
-	ed.setKey(file, image.KeyCommand, command)
+	ed.setKey(file, image.KeyCommand, throughShell(o.Command))
 	ed.setKey(file, image.KeyHealth, image.NoHealth)
 
 	if o.Port != 0 { // the image's health check only applies to the image's own command
@@ -147,7 +150,15 @@ func (ed *serviceEditor) declareLike(component string, like *model.Component, o 
 	ed.setKey(file, image.KeyAliases, kebabCase(o.Name))
 	ed.setKey(file, image.KeyRestart, image.RestartAlways)
 	ed.note("it has the image, the variables and the connections of %s", like.Name)
-	ed.createStarterScript(path.Join(ed.projectDir(), spec.Values[image.KeyBuild]), o)
+	ed.createStarterScript(path.Join(ed.projectDir(), spec.Values[image.KeyBuild]), o.Command, o.role())
+}
+
+// throughShell returns the value of image.KeyCommand for a command line. A shell runs it if it has any shell syntax.
+func throughShell(command string) string {
+	if !strings.ContainsAny(command, "$;&|<>*=`#~(") {
+		return command
+	}
+	return "sh -c '" + strings.NewReplacer("'", `'"'"'`, "$", "$$").Replace(command) + "'"
 }
 
 // declareProcess adds a line to the Procfile of a program, and declares the component for that process. If program is
@@ -187,7 +198,7 @@ func (ed *serviceEditor) declareProcess(ctx context.Context, component, program,
 		ed.addEntries(component, "imports", job+".process")
 	}
 
-	ed.createStarterScript(dir, o)
+	ed.createStarterScript(dir, o.Command, o.role())
 	return program
 }
 
@@ -211,16 +222,13 @@ func scriptOf(command string) string {
 	return ""
 }
 
-// createStarterScript creates the script of o.Command in dir with starter code, unless the script exists. If dir is
+// createStarterScript creates the script of a command in dir with starter code, unless the script exists. If dir is
 // outside the model, it only adds a caution.
-func (d *Draft) createStarterScript(dir string, o Own) {
-	script := scriptOf(o.Command)
+func (d *Draft) createStarterScript(dir, command string, role Role) {
+	script := scriptOf(command)
 	file := path.Join(dir, script)
 
-	text := starterScripts[path.Ext(script)].worker
-	if o.Port != 0 {
-		text = starterScripts[path.Ext(script)].web
-	}
+	text := starterScripts[path.Ext(script)][role]
 
 	switch {
 	case script == "" || isFile(os.DirFS(filepath.Join(d.dir, dir)), script):
@@ -232,16 +240,22 @@ func (d *Draft) createStarterScript(dir string, o Own) {
 	}
 }
 
+// isStarterScript reports whether the text of a script is still as createStarterScript wrote it.
+func isStarterScript(script, text string) bool {
+	starters := starterScripts[path.Ext(script)]
+	return slices.ContainsFunc(Roles, func(r Role) bool { return starters[r] == text })
+}
+
 // starterScripts holds the initial code of new scripts, keyed by file extension. Scripts with other extensions start
 // empty.
-var starterScripts = map[string]struct{ web, worker string }{
-	".py": {`import os
+var starterScripts = map[string]map[Role]string{
+	".py": {WebRole: `import os
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 
 class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
-        body = b"Hello\n"
+        body = f"Hello from {os.path.basename(__file__)}\n".encode()
         self.send_response(200)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -249,15 +263,17 @@ class Handler(BaseHTTPRequestHandler):
 
 
 ThreadingHTTPServer(("", int(os.environ["PORT"])), Handler).serve_forever()
-`, `import time
+`, WorkerRole: `import time
 
 while True:
     print("waiting for work")
     time.sleep(60)
+`, JobRole: `print("done")
 `},
-	".js": {`import("node:http").then((http) => {
+	".js": {WebRole: `import("node:http").then((http) => {
   http.createServer((request, response) => response.end("Hello\n")).listen(process.env.PORT);
 });
-`, `setInterval(() => console.log("waiting for work"), 60000);
+`, WorkerRole: `setInterval(() => console.log("waiting for work"), 60000);
+`, JobRole: `console.log("done");
 `},
 }

@@ -1,6 +1,7 @@
 package edit
 
 import (
+	"context"
 	"regexp"
 	"slices"
 	"strings"
@@ -35,6 +36,8 @@ func (d *Draft) Connect(fromName, toName string) error {
 
 	ed := &serviceEditor{Draft: d}
 	ed.connect(from, to)
+	d.question = i18n.Textf("Connect %s to %s?", from.Name, to.Name)
+
 	return ed.err
 }
 
@@ -59,8 +62,8 @@ func (ed *serviceEditor) connect(from, to *services.Service) {
 	case ed.importsPrefix(from.Component, backendFacet):
 		ed.addBackend(from, to)
 	case ed.packageOf(from.Component) != nil:
-		ed.refuse("%s is a package, and has no use for %s; see: roboconf packages show %s",
-			from.Name, to.Name, ed.packageOf(from.Component).Name)
+		ed.refuse("%s does not call other services, so it cannot use %s; start from a service that runs your code",
+			from.Name, to.Name)
 	case owner != nil:
 		p, err := ed.Package(owner.Name)
 		ed.recordError(err)
@@ -128,7 +131,8 @@ func (ed *serviceEditor) checkUnambiguous(from, to *services.Service, prefixes [
 		a := ed.kindOf(to)
 		b := ed.kindOf(other)
 		if slices.Contains(prefixes, l.Prefix) || (a != "" && b != "" && a.URLVariable() == b.URLVariable()) {
-			ed.refuse("%s uses %s for that already; disconnect it first", from.Name, other.Name)
+			ed.refuseUntilDisconnected(from.Name, other.Name,
+				i18n.Textf("%s uses %s for that already; disconnect it first", from.Name, other.Name))
 		}
 	}
 }
@@ -169,9 +173,7 @@ func (d *Draft) isGenerated(component string) bool {
 func (ed *serviceEditor) connectWithAddress(from, to *services.Service) {
 	ed.checkUnambiguous(from, to, nil)
 
-	if ed.waitsFor(to.Name, from.Name, map[string]bool{}) || ed.isSubtype(to.Component, from.Component) {
-		ed.refuse("%s needs %s, so neither could start; disconnect that first", to.Name, from.Name)
-	}
+	ed.checkNoCycle(from, to)
 
 	entries := []string{to.Component + ".ip"}
 	if ed.exportAddress(to) && !to.Job {
@@ -199,7 +201,37 @@ func (ed *serviceEditor) connectWithAddress(from, to *services.Service) {
 	ed.noteConnection(from, variable, to)
 
 	if len(ed.linksBetween(from, to)) == 0 {
-		ed.refuse("%s is only for other consumers; add %s to its property for", to.Name, from.Component)
+		ed.recordError(&FixableError{
+			Reason: i18n.Textf("%s is reserved for other services", to.Name),
+			Remedy: i18n.Textf("Let %s use it too", from.Name),
+			Fix:    func(_ context.Context, d *Draft) error { return d.admitConsumer(to, from.Component) },
+		})
+	}
+}
+
+// admitConsumer adds a component to the consumers of each replica of a service.
+func (d *Draft) admitConsumer(s *services.Service, component string) error {
+	ed := &serviceEditor{Draft: d}
+	for _, c := range s.Copies {
+		if consumers := d.consumersOf(c.Path); len(consumers) > 0 && !slices.Contains(consumers, component) {
+			ed.setProperty(c.Path, catalogue.KeyFor, strings.Join(append(consumers, component), ", "))
+		}
+	}
+
+	return ed.err
+}
+
+// checkNoCycle records an error if the service to can only start after the service from.
+func (ed *serviceEditor) checkNoCycle(from, to *services.Service) {
+	reason := i18n.Textf("%s needs %s, so neither could start; disconnect that first", to.Name, from.Name)
+	for _, n := range ed.Services().Dependencies {
+		if n.To == from.Name && n.From != from.Name && !n.Optional && ed.waitsFor(to.Name, n.From, map[string]bool{}) {
+			ed.refuseUntilDisconnected(n.From, n.To, reason)
+		}
+	}
+
+	if ed.isSubtype(to.Component, from.Component) {
+		ed.refuse("%s", reason)
 	}
 }
 

@@ -27,7 +27,12 @@ func (d *Draft) SetCount(ctx context.Context, name string, count int) error {
 	case err != nil:
 		return err
 	case count < 1:
-		return i18n.Errorf("%s needs at least one replica; stop or delete the service instead", name)
+		return &FixableError{
+			Reason:   i18n.Textf("%s needs at least one replica; stop or delete the service instead", name),
+			Remedy:   i18n.Textf("Delete %s", name),
+			Fix:      func(_ context.Context, d *Draft) error { return d.Delete(name) },
+			Replaces: true,
+		}
 	case count > maxReplicas && count > len(s.Copies):
 		return i18n.Errorf("for more than %d replicas, write count: in the instances file", maxReplicas)
 	}
@@ -52,11 +57,12 @@ func (d *Draft) SetCount(ctx context.Context, name string, count int) error {
 		ed.removeReplica(s, s.Copies[n-1])
 	}
 
-	copies := i18n.Plural(count, "%d replica", "%d replicas")
-	d.SetTitle(firstReplicaPath(s), "%s has %s", name, copies)
+	replicas := i18n.Plural(count, "%d replica", "%d replicas")
+	d.SetTitle(firstReplicaPath(s), "%s has %s", name, replicas)
+	d.question = i18n.Textf("Scale %s to %s?", name, replicas)
 
 	if balancer != "" {
-		d.SetTitle(firstReplicaPath(s), "%s has %s, behind %s", name, copies, balancer)
+		d.SetTitle(firstReplicaPath(s), "%s has %s, behind %s", name, replicas, balancer)
 	}
 
 	return ed.err
@@ -184,7 +190,7 @@ func (ed *serviceEditor) removeReplica(s *services.Service, c services.Copy) {
 func (ed *serviceEditor) checkReplicaRemoval(s *services.Service, c services.Copy) {
 	for below := range model.Walk(ed.instance(c.Path).Children) {
 		if !ownsInstance(s, c.Path+below) {
-			ed.refuse("%s runs on %s; remove that first", c.Path+below, s.Name)
+			ed.refuseToRemoveHost(s, c.Path+below)
 		}
 	}
 
@@ -195,4 +201,21 @@ func (ed *serviceEditor) checkReplicaRemoval(s *services.Service, c services.Cop
 	} else if ed.kindOf(s) != "" {
 		ed.caution("%s names no volume, so its data may be lost", c.Path)
 	}
+}
+
+// refuseToRemoveHost refuses to remove a replica of s, because the instance at the path guest runs on it. It offers to
+// remove the service of that instance.
+func (ed *serviceEditor) refuseToRemoveHost(s *services.Service, guest string) {
+	reason := i18n.Textf("%s runs on %s; remove that first", guest, s.Name)
+	other := ed.Services().At(guest)
+	if other == nil {
+		ed.refuse("%s", reason)
+		return
+	}
+
+	ed.recordError(&FixableError{
+		Reason: reason,
+		Remedy: i18n.Textf("Delete %s too, with all its replicas", other.Name),
+		Fix:    func(_ context.Context, d *Draft) error { return d.Delete(other.Name) },
+	})
 }

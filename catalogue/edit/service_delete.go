@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
@@ -77,6 +78,8 @@ func (d *Draft) Delete(name string) error {
 	}
 
 	d.SetTitle("", "deleted %s", name)
+	d.question = i18n.Textf("Delete %s?", name)
+
 	return ed.err
 }
 
@@ -264,10 +267,8 @@ func (ed *serviceEditor) deleteProcess(c *model.Component) {
 func (ed *serviceEditor) deleteStarter(dir, command, otherCommands string) {
 	script := scriptOf(command)
 	file := path.Join(dir, script)
-	starter := starterScripts[path.Ext(script)]
 	data, err := fs.ReadFile(ed.files, file)
-	if text := string(data); err == nil && !strings.Contains(otherCommands, script) &&
-		(text == starter.web || text == starter.worker) {
+	if err == nil && !strings.Contains(otherCommands, script) && isStarterScript(script, string(data)) {
 		ed.removeFiles(file)
 	}
 }

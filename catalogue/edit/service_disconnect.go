@@ -34,11 +34,13 @@ func (d *Draft) Disconnect(fromName, toName string) error {
 	ed.disconnect(from, to)
 
 	if left := d.linksBetween(from, to); len(left) > 0 {
-		ed.refuse("%s takes every %s; to leave it out, name the consumers of %s in its property for",
-			from.Name, left[0].Prefix, to.Name)
+		ed.refuse("%s uses every service that provides %s; to leave out %s, list who may use it in the "+
+			"property \"for\" of its instance", from.Name, left[0].Prefix, to.Name)
 	}
 
 	d.SetTitle(firstReplicaPath(from), "disconnected %s from %s", from.Name, to.Name)
+	d.question = i18n.Textf("Disconnect %s from %s?", from.Name, to.Name)
+
 	return ed.err
 }
 

@@ -2,12 +2,14 @@ package edit
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/services"
@@ -38,7 +40,13 @@ func (d *Draft) publishedPorts(s *services.Service) []string {
 
 // setPublishedPorts replaces the port mappings that publishedPorts returns for a service.
 func (ed *serviceEditor) setPublishedPorts(s *services.Service, ports ...string) {
-	machine, before := s.Copies[0].Machine, ed.publishedPorts(s)
+	before := ed.publishedPorts(s)
+	ed.replacePublishedPorts(s, func(item string) bool { return slices.Contains(before, item) }, ports)
+}
+
+// replacePublishedPorts replaces port mappings of a service. On its machine, it keeps those for which isOld is false.
+func (ed *serviceEditor) replacePublishedPorts(s *services.Service, isOld func(string) bool, ports []string) {
+	machine := s.Copies[0].Machine
 	all := ed.machineSetting(machine, model.DockerPorts)
 	if spec := ed.Model().Images[s.Component]; spec != nil && (all == nil || spec.Values[image.KeyPorts] != "") {
 		ed.setKey(spec.File, image.KeyPorts, strings.Join(ports, ", "))
@@ -50,7 +58,7 @@ func (ed *serviceEditor) setPublishedPorts(s *services.Service, ports ...string)
 		key = "data." + model.DockerPorts
 	}
 
-	all = append(slices.DeleteFunc(all, func(item string) bool { return slices.Contains(before, item) }), ports...)
+	all = append(slices.DeleteFunc(all, isOld), ports...)
 	ed.setProperty(machine, key, strings.Join(all, ", "))
 	if len(all) == 0 && len(ed.publishedPorts(s)) > 0 {
 		ed.refuse("the target of %s publishes its port; move machine.ports into that instance first", machine)
@@ -120,8 +128,7 @@ func (ed *serviceEditor) exportAddress(s *services.Service) (hasPort bool) {
 // addBackend makes a load balancer send requests to a service. The first backend gets all requests, and hands its
 // published port over to the balancer. Each further backend only gets the requests for its own host name.
 func (ed *serviceEditor) addBackend(balancer, s *services.Service) {
-	if ed.kindOf(s) != "" || s.Job || ed.packageOf(s.Component) != nil || !ed.exportAddress(s) {
-		ed.refuse("%s has no port for HTTP, so %s cannot send it requests", s.Name, balancer.Name)
+	if !ed.checkBackend(balancer, s) {
 		return
 	}
 
@@ -137,6 +144,8 @@ func (ed *serviceEditor) addBackend(balancer, s *services.Service) {
 	if !ed.isSubtype(s.Component, backendFacet) {
 		ed.addBackendFacet(balancer, s, shared)
 	}
+
+	ed.note("%s", ed.title)
 
 	at := slices.IndexFunc(ports, func(item string) bool {
 		p, _ := parsePort(item)
@@ -163,6 +172,30 @@ func (ed *serviceEditor) addBackend(balancer, s *services.Service) {
 	}
 }
 
+// checkBackend reports whether a load balancer can send requests to a service, and makes the service export its
+// address. Otherwise it records the reason, and offers to give a worker a port.
+func (ed *serviceEditor) checkBackend(balancer, s *services.Service) bool {
+	switch {
+	case ed.kindOf(s) != "" || ed.packageOf(s.Component) != nil:
+		ed.refuse("%s is not a web service, so %s cannot send it requests; connect a service that runs your code to it",
+			s.Name, balancer.Name)
+	case s.Job:
+		ed.refuse("%s is a job, so %s cannot send it requests; edit it to make it a web service", s.Name, balancer.Name)
+	case !ed.exportAddress(s):
+		ed.recordError(&FixableError{
+			Reason: i18n.Textf("%s has no port for HTTP, so %s cannot send it requests", s.Name, balancer.Name),
+			Remedy: i18n.Textf("Make %s a web service on port %d, and connect it", s.Name, UsualPort),
+			Fix: func(ctx context.Context, d *Draft) error {
+				return d.Configure(ctx, s.Name, map[SettingKey]string{SettingPort: fmt.Sprint(UsualPort)})
+			},
+		})
+	default:
+		return true
+	}
+
+	return false
+}
+
 // addBackendFacet gives a service the facet that load balancers import. If withHost is true, it also assigns a host
 // name to each replica.
 func (ed *serviceEditor) addBackendFacet(balancer, s *services.Service, withHost bool) {
@@ -181,6 +214,8 @@ func (ed *serviceEditor) addBackendFacet(balancer, s *services.Service, withHost
 	if !withHost {
 		return
 	}
+
+	ed.note("%s routes by host name, and never mixes two services", balancer.Name)
 
 	host := kebabCase(s.Name) + ".localhost"
 	for _, c := range s.Copies {

@@ -60,7 +60,7 @@ func (d *Draft) Rename(name, to string) error {
 	}
 
 	if p := d.packageOf(s.Component); p != nil {
-		return i18n.Errorf("%s has the name of its package, which cannot be changed", name)
+		return i18n.Errorf("%s is named after its package; only your own services can be renamed", name)
 	}
 
 	component, err := d.componentFor(to)

@@ -179,7 +179,7 @@ func randomEdit(r *rand.Rand, have []services.Service, fresh string) (do edit, t
 	b := have[r.IntN(len(have))].Name
 	n := 1 + r.IntN(3)
 	server := pick("postgresql", "redis", "rabbitmq", "nginx", "memcached")
-	switch r.IntN(9) {
+	switch r.IntN(11) {
 	case 0:
 		return serverFor(server, a), "add " + server + " for " + a
 	case 1, 2:
@@ -192,6 +192,11 @@ func randomEdit(r *rand.Rand, have []services.Service, fresh string) (do edit, t
 		return renames(a, fresh), "rename " + a + " " + fresh
 	case 6:
 		return deletes(a), "delete " + a
+	case 9:
+		role := pick("web", "worker", "job")
+		return configures(a, SettingRole, role), "kind " + a + " " + role
+	case 10:
+		return configures(a, SettingPort, "9000"), "port " + a
 	case 7:
 		o.Image = "busybox"
 		o.Command = ""

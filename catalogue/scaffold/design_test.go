@@ -70,3 +70,55 @@ volumes: {data: {}}
 		})
 	}
 }
+
+func TestEditedSettingsSurviveARefresh(t *testing.T) {
+	const services = `services:
+  web: {image: nginx, ports: ["8080:80"], environment: {MODE: a, OLD: b}}
+`
+	ctx := t.Context()
+	root := filepath.Join(t.TempDir(), "shop")
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	must(writeFiles(root, map[string]string{"compose.yaml": services}))
+	p, err := PlanInit(ctx, root, InitOptions{})
+	must(err)
+	must(p.Apply(ctx))
+
+	edited := map[edit.SettingKey]string{
+		edit.SettingImage: "nginx:alpine", edit.SettingCommand: "nginx -g 'daemon off;'", edit.SettingPort: "81",
+		edit.SettingPublished: "9090:81", edit.SettingVariables: "MODE=c NEW=d",
+	}
+
+	d, err := edit.Open(p.Model)
+	must(err)
+	must(d.Configure(ctx, "web", edited))
+	c, err := d.Finish()
+	must(err)
+	must(c.Write(ctx))
+
+	must(writeFiles(root, map[string]string{
+		"compose.yaml": strings.Replace(services, "{image", "{working_dir: /tmp, image", 1) + "  cache: {image: redis}\n",
+	}))
+	_, err = Refresh(ctx, p.Model, RefreshOptions{})
+	must(err)
+
+	d, err = edit.Open(p.Model)
+	must(err)
+	settings, err := d.Settings("web")
+	must(err)
+
+	if d.Services().Named("cache") == nil {
+		t.Error("the model is not refreshed")
+	}
+
+	for key, value := range edited {
+		if !slices.Contains(settings, edit.Setting{Key: key, Value: value}) {
+			t.Errorf("%s is not %q in %v", key, value, settings)
+		}
+	}
+}

@@ -17,6 +17,8 @@ import (
 type (
 	// AddService lets the user describe a new service. Beside is the selected service, or "".
 	AddService struct{ Beside string }
+	// EditService opens the form of a service.
+	EditService struct{ Service string }
 	// Connect makes the service From use the service To.
 	Connect struct{ From, To string }
 	// Disconnect removes the connection from the service From to the service To.
@@ -48,7 +50,7 @@ func (r RenameService) Ask() pane.Ask {
 
 var designBriefs = map[string]i18n.Text{
 	"topology.add": "[[key]]add", "topology.import": "[[key]]connect", "topology.more": "[[key]]replicas",
-	"topology.weak-points": "[[key]]weak points",
+	"topology.edit": "[[key]]edit", "topology.weak-points": "[[key]]weak points",
 }
 
 // dragState is the state of the mouse in the diagram of services.
@@ -94,7 +96,7 @@ func (p *Pane) editActions() []pane.Action {
 		own = p.designActions
 	}
 
-	return append(own(),
+	return append(slices.Insert(own(), 2, p.editBoxAction()),
 		p.serviceAction("more", ">", "Add a replica", func(name string) pane.Intent { return Recount{name, 1} }),
 		p.serviceAction("fewer", "<", "Remove a replica", func(name string) pane.Intent { return Recount{name, -1} }),
 		p.serviceAction("upgrade", "U", "Upgrade the service", func(name string) pane.Intent {
@@ -106,6 +108,18 @@ func (p *Pane) editActions() []pane.Action {
 		pane.Action{ID: "topology.redo", Key: "ctrl+y", Title: "Redo the last change", Do: func() []pane.Intent {
 			return []pane.Intent{Redo{}}
 		}})
+}
+
+// editBoxAction returns the action that opens the form of the selected service. For a box that is not a service, such
+// as a machine or a component, it opens the declaration.
+func (p *Pane) editBoxAction() pane.Action {
+	a := p.serviceAction("edit", "e", "Edit...", func(name string) pane.Intent { return EditService{name} })
+	if p.selectedService() == nil && p.subject != subjectServices {
+		a.Off = p.noDeclarationReason()
+		a.Do = p.openDeclaration
+	}
+
+	return a
 }
 
 func (p *Pane) addService() []pane.Intent {
@@ -195,7 +209,10 @@ func (p *Pane) openContextMenu(at tea.Mouse, name string) (intents []pane.Intent
 		intents = append(p.handleMouse(tea.MouseClickMsg(at)), p.handleMouse(tea.MouseReleaseMsg(at))...)
 	}
 
-	c := pane.Choose{Title: i18n.Raw(name), Options: p.editActions()}
+	edit := p.editBoxAction()
+	others := slices.DeleteFunc(p.editActions(), func(a pane.Action) bool { return a.ID == edit.ID })
+
+	c := pane.Choose{Title: i18n.Raw(name), Options: slices.Insert(others, 0, edit)}
 	if name == "" {
 		c.Title = p.Title()
 		c.Options = slices.DeleteFunc(c.Options, func(a pane.Action) bool {
