@@ -16,13 +16,14 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/sys/filelock"
+	"github.com/roboconf/workbench/model/textfile"
 )
 
 // A change first writes its new files, and backups of the old ones, into the staging folder, followed by a journal that
 // lists them. It then renames the new files into place and deletes the journal. If a journal is found later, the change
 // was interrupted and is rolled back.
 const (
-	stagingDir  = ".roboconf-change"
+	stagingDir  = textfile.StagingFolder
 	journalFile = "journal.json"
 )
 

@@ -5,12 +5,16 @@ import (
 	"strings"
 )
 
+// StagingFolder holds the files of an edit of the application while they are being written.
+const StagingFolder = ".roboconf-change"
+
 // strayPatterns match the names of the files and folders that editors and operating systems create beside the user's
 // files. Each pattern has at most one *.
 var strayPatterns = []string{
 	"*~", ".#*", "#*#", // backups; locks and automatic saves of Emacs
 	"4913", ".netrwhist", "*.kate-swp", ".~lock.*", "~$*", // Vim, Kate, LibreOffice, Microsoft Office
 	"*___jb_tmp___", "*___jb_old___", "*.crswap", ".goutputstream-*", // JetBrains, Chromium, GNOME, while they save
+	StagingFolder,
 	".idea", ".vscode", ".vs", ".zed",
 	".DS_Store", "._*", ".AppleDouble", "__MACOSX", "Icon\r", // macOS
 	"Thumbs.db", "ehthumbs.db", "desktop.ini", "Desktop.ini", "*:Zone.Identifier", // Windows

@@ -49,7 +49,7 @@ type round struct {
 	// changesSince returns the changes after a save that affect a route.
 	changesSince func(save int, rt *route.Route) []change
 	report       func(present.Save)
-	// isOvertaken reports whether the next save is waiting.
+	// isOvertaken reports whether the next save, or an overdue build, is waiting.
 	isOvertaken func() bool
 }
 

@@ -37,6 +37,7 @@ type Session struct {
 	followsRecipes         atomic.Bool // see FollowsSources
 	sourceFilesAreStale    atomic.Bool
 	watchLock              watchLock
+	buildWaitsSince        atomic.Pointer[time.Time] // nil unless a build waits for the current round
 
 	mu            sync.Mutex
 	tracker       saveTracker
@@ -135,8 +136,11 @@ func (s *Session) Migrate() {
 // Building implements build.Observer. It notes that the build includes all saves so far, and holds back further saves
 // until Built is called.
 func (s *Session) Building(routes []*route.Route) {
+	s.buildWaitsSince.Store(new(time.Now()))
 	s.containersMu.Lock()
 	defer s.containersMu.Unlock()
+
+	s.buildWaitsSince.Store(nil)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -301,6 +305,16 @@ func (s *Session) hasPending() bool {
 	return !s.pending.firstAt.IsZero() || s.wantsMigration.Load()
 }
 
+// buildPatience is how long a build waits for restarted programs to become ready.
+const buildPatience = 10 * time.Second
+
+// isBuildOverdue reports whether a build has waited too long for the current round. If the code and the model have
+// changed together, the restarted code may never pass the checks of the old model.
+func (s *Session) isBuildOverdue() bool {
+	since := s.buildWaitsSince.Load()
+	return since != nil && time.Since(*since) > buildPatience
+}
+
 // nextRound takes the pending saves, and returns a round for them. It returns nil while the containers must stay as
 // they are.
 func (s *Session) nextRound() *round {
@@ -336,7 +350,7 @@ func (s *Session) nextRound() *round {
 		})
 	}
 
-	r.isOvertaken = s.hasPending
+	r.isOvertaken = func() bool { return s.hasPending() || (!p.migrate && s.isBuildOverdue()) }
 	r.At = p.firstAt
 	r.Migration = p.migrate
 
