@@ -253,7 +253,7 @@ func TestAGatewayKeepsTwoAPIsApart(t *testing.T) {
 	p.Type("9000\n")
 	p.See("python3 users.py ", "a web service or API", "port 9000", "until you connect a gateway")
 	p.Type("\nagateway\n")
-	p.See("web, users", "sends requests to web", "sends the requests for users.localhost to users")
+	p.See("web, users", "all other names go to web", "sends the requests for users.localhost to users")
 	p.Keys("enter")
 	if got := p.connections(); strings.Count(got, ">web")+strings.Count(got, ">users") != 2 {
 		t.Errorf("the connections are %s", got)

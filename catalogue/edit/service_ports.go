@@ -147,6 +147,10 @@ func (ed *serviceEditor) addBackend(balancer, s *services.Service) {
 
 	ed.note("%s", ed.title)
 
+	if shared {
+		ed.noteDefaultBackend()
+	}
+
 	at := slices.IndexFunc(ports, func(item string) bool {
 		p, _ := parsePort(item)
 		return p.Machine == port
@@ -170,6 +174,18 @@ func (ed *serviceEditor) addBackend(balancer, s *services.Service) {
 	if len(ed.publishedPorts(balancer)) == 0 && len(balancer.Copies) == 1 {
 		ed.setPublishedPorts(balancer, ed.assignFreePorts(ed.onBalancer(balancer, "8080:")))
 	}
+}
+
+// noteDefaultBackend tells the user where load balancers send the requests for an unknown host name.
+func (ed *serviceEditor) noteDefaultBackend() {
+	for _, s := range ed.Services().Services {
+		if host := ed.hostOf(&s); ed.isSubtype(s.Component, backendFacet) && (host == "" || host == "*") {
+			ed.note("requests are routed by host name; all other names go to %s", s.Name)
+			return
+		}
+	}
+
+	ed.note("requests are routed by host name; other names get an error until you clear the host names of a service")
 }
 
 // checkBackend reports whether a load balancer can send requests to a service, and makes the service export its
@@ -214,8 +230,6 @@ func (ed *serviceEditor) addBackendFacet(balancer, s *services.Service, withHost
 	if !withHost {
 		return
 	}
-
-	ed.note("%s routes by host name, and never mixes two services", balancer.Name)
 
 	host := kebabCase(s.Name) + ".localhost"
 	for _, c := range s.Copies {
