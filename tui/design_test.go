@@ -334,5 +334,5 @@ func TestTheMenuOfABoxHasStraightColumns(t *testing.T) {
 		}
 	}
 
-	p.See("e      Edit...", "F2     Rename", "Delete Delete the service", "^Y     Redo")
+	p.See("e      Edit ", "F2     Rename", "Delete Delete the service", "^Y     Redo")
 }

@@ -113,7 +113,7 @@ func (p *Pane) editActions() []pane.Action {
 // editBoxAction returns the action that opens the form of the selected service. For a box that is not a service, such
 // as a machine or a component, it opens the declaration.
 func (p *Pane) editBoxAction() pane.Action {
-	a := p.serviceAction("edit", "e", "Edit...", func(name string) pane.Intent { return EditService{name} })
+	a := p.serviceAction("edit", "e", "Edit", func(name string) pane.Intent { return EditService{name} })
 	if p.selectedService() == nil && p.subject != subjectServices {
 		a.Off = p.noDeclarationReason()
 		a.Do = p.openDeclaration
