@@ -50,7 +50,7 @@ type Card struct {
 }
 
 // GuessMark stands for the label of a guessed edge if there is no room for the label.
-const GuessMark = "?"
+const GuessMark = "(?)"
 
 // Badge is a short text after the name of a box.
 type Badge struct {
@@ -75,6 +75,8 @@ type Edge struct {
 	Label    string // the prefix that is imported
 	Optional bool   // an optional edge is drawn dashed
 	Guessed  bool   // no import confirms the edge
+	// Obvious means that the label says no more than the Card of the node To.
+	Obvious bool
 }
 
 // Zoom is the level of detail.

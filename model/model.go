@@ -165,8 +165,25 @@ type Traits struct {
 	Image string
 	// Aliases are the host names of an image, and Hosts are the host names that its environment or its command seem to
 	// mention. Both are in lower case, separated by blanks.
+	// They include the hosts that UpstreamsFile lists for the component.
 	Aliases, Hosts string
+	// RoutedBy is the proxy that the labels or the variables of an image ask for requests.
+	RoutedBy Proxy
 }
+
+// Proxy is a kind of reverse proxy that finds its backends by inspecting the containers of its engine.
+type Proxy uint8
+
+// The proxies.
+const (
+	NoProxy Proxy = iota
+	Traefik
+	CaddyDockerProxy
+	NginxProxy
+)
+
+// UpstreamsFile lists, for each component that is a proxy, the hosts that its configuration names.
+const UpstreamsFile = "descriptor/application.upstreams"
 
 // RolloutFile is the file whose presence turns rollouts on.
 const RolloutFile = "descriptor/application.rollout"

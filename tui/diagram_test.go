@@ -2,8 +2,11 @@ package tui_test
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/roboconf/workbench/tui/tuitest"
 )
 
 // design is a service of an application that a test writes.
@@ -101,4 +104,21 @@ func sitAtDesign(t testing.TB, w, h int, all []design) *driver {
 	p.write("instances/model.instances", instances)
 
 	return sitAt(t, p.dir, w, h)
+}
+
+// paint writes the screen in the dark and in the light theme, if pictures were requested.
+func (p *driver) paint(name string) {
+	p.t.Helper()
+
+	if *pictures == "" {
+		return
+	}
+
+	p.Background(false)
+	if err := tuitest.PNG(p.Grid(), tuitest.Light, filepath.Join(*pictures, name+"-light.png")); err != nil {
+		p.t.Fatal(err)
+	}
+
+	p.Background(true)
+	p.frame(name + "-dark")
 }

@@ -148,11 +148,11 @@ func (l *layeredLayout) minHeight() (h int) {
 
 // labelOf returns the label at the arrow head of an edge that leads to a node. It omits what the box already says.
 func (l *layeredLayout) labelOf(e edgeAttrs, to int) string {
-	isTooLong := cell.Width(e.label) > l.maxLabelWidth
-	switch card := l.d.nodes[to].Card; {
-	case e.guessed && isTooLong:
+	isObvious := e.obvious && l.form >= small && l.d.nodes[to].Card.Role != ""
+	switch {
+	case e.guessed && (isObvious || cell.Width(e.label) > l.maxLabelWidth):
 		return diagram.GuessMark
-	case l.maxLabelWidth == 0, l.form >= small && (e.label == card.Port || e.label == card.Role):
+	case isObvious, l.maxLabelWidth == 0:
 		return ""
 	}
 
@@ -167,6 +167,8 @@ func (l *layeredLayout) bundleEdges() {
 		tops := map[edgeAttrs][]int{}
 		for _, e := range l.d.up[n] {
 			e.label = l.labelOf(e.edgeAttrs, n)
+			e.obvious = false // edges with the same label share an arrow head
+
 			if tops[e.edgeAttrs] == nil {
 				meanings = append(meanings, e.edgeAttrs)
 			}

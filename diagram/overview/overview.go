@@ -116,6 +116,7 @@ type edgeAttrs struct {
 	label    string
 	optional bool
 	guessed  bool
+	obvious  bool
 	upwards  bool // the bottom node needs the top node
 }
 
@@ -141,7 +142,7 @@ func newDAG(g diagram.Graph) *dag {
 		if ok && ok2 && from != to && !known[[2]int{from, to}] &&
 			d.nodes[from].Shape != diagram.Unboxed && d.nodes[to].Shape == diagram.Boxed {
 			known[[2]int{from, to}] = true
-			attrs := edgeAttrs{label: e.Label, optional: e.Optional, guessed: e.Guessed}
+			attrs := edgeAttrs{label: e.Label, optional: e.Optional, guessed: e.Guessed, obvious: e.Obvious}
 			needs[from] = append(needs[from], edge{from, to, attrs})
 		}
 	}

@@ -41,6 +41,7 @@ func random(seed uint64, limit int) (g diagram.Graph) {
 				label := []string{"sql", "http-backend", ""}[(j+r.IntN(9)/8)%3]
 				e := diagram.Edge{From: node.ID, To: fmt.Sprint(j), Label: label, Optional: r.IntN(9) == 0}
 				e.Guessed = j%5 == 4
+				e.Obvious = j%4 == 3
 				g.Edges = append(g.Edges, e)
 			}
 		}

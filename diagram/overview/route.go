@@ -44,7 +44,7 @@ func (l *layeredLayout) draw(w, h int) *diagram.Picture {
 
 	if s.H+looseH > h {
 		loose = wrapIntoRows(l.d, s.fillGaps(w, h), l.style, w)
-	} else if (!l.isFramed() || l.stretch > 0) && s.H > 0 && looseH > 0 && s.H+looseH < h {
+	} else if s.H > 0 && looseH > 0 && s.H+looseH < h {
 		s.H++
 	}
 

@@ -23,9 +23,6 @@ const Users = "(visitors)"
 // MaxStates is the greatest number of states that the box of a service shows.
 const MaxStates = 5
 
-// guessMark ends the label of a line that no import confirms.
-const guessMark = " (?)"
-
 // Folded is an application with one node for each service. The ID of such a node is the name of the service. Empty
 // machines share one node for each component, whose ID is the path of the first machine.
 type Folded struct {
@@ -185,17 +182,14 @@ func (f *Folded) addEdges(g *model.Graph, find model.Finder, translate translato
 
 	for _, d := range f.Services.Dependencies {
 		needs[d.From] = append(needs[d.From], d)
-		add(diagram.Edge{
-			From:     d.From,
-			To:       d.To,
-			Label:    edgeLabel(g, find, d, byName[d.To], translate),
-			Optional: d.Optional,
-		})
+		add(edgeOf(g, find, d, byName[d.To], translate))
 	}
 
 	for _, d := range f.Services.Guessed {
-		label := edgeLabel(g, find, d, byName[d.To], translate) + guessMark
-		add(diagram.Edge{From: d.From, To: d.To, Label: label, Guessed: true})
+		e := edgeOf(g, find, d, byName[d.To], translate)
+		e.Label += " " + diagram.GuessMark
+		e.Guessed = true
+		add(e)
 	}
 
 	for k := 0; k < len(f.Graph.Edges); k++ { // a job may need another one
@@ -208,23 +202,27 @@ func (f *Folded) addEdges(g *model.Graph, find model.Finder, translate translato
 	}
 }
 
-// edgeLabel returns the label for a dependency, which normally lists the imported prefixes. A prefix that would repeat
+// edgeOf returns the edge for a dependency. Its label normally lists the imported prefixes. A prefix that would repeat
 // the name of the box is replaced by the port of the exporter, its kind, or its first variable. The variable "ip" is
 // never shown, because it tells the user nothing.
-func edgeLabel(
+func edgeOf(
 	g *model.Graph, find model.Finder, d services.Dependency, to services.Service, translate translator,
-) string {
+) diagram.Edge {
+	e := diagram.Edge{From: d.From, To: d.To, Optional: d.Optional}
 	others := slices.DeleteFunc(slices.Clone(d.Prefixes), func(p string) bool { return p == to.Component })
 	i := find(to.Copies[0].Path)
 	if len(others) > 0 || i == nil {
-		return strings.Join(others, ",")
+		e.Label = strings.Join(others, ",")
+		return e
 	}
 
 	first := ""
 	for _, v := range model.EffectiveExports(g, to.Copies[0].Path, i, "") {
 		prefix, name := model.SplitName(v.Name)
 		if _, err := strconv.ParseUint(v.Value.Text, 10, 16); err == nil && prefix == to.Component && name == "port" {
-			return ":" + v.Value.Text
+			e.Label = ":" + v.Value.Text
+			e.Obvious = true
+			return e
 		}
 
 		if prefix == to.Component && (first == "" || name == "ip") {
@@ -232,11 +230,13 @@ func edgeLabel(
 		}
 	}
 
+	e.Label = cmp.Or(first, to.Component)
 	if first == "ip" || d.Prefixes == nil {
-		return cmp.Or(string(to.Kind), translate("uses"))
+		e.Label = cmp.Or(string(to.Kind), translate("uses"))
+		e.Obvious = true
 	}
 
-	return cmp.Or(first, to.Component)
+	return e
 }
 
 // addUsers adds the node of the users, with an edge to each entry service. It skips entries that are behind another

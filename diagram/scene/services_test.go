@@ -39,8 +39,8 @@ func TestJobsAndEmptyMachinesHaveNoBox(t *testing.T) {
 	}
 
 	want := []diagram.Edge{
-		{From: "web", To: "migrate", Label: "uses"},
-		{From: "migrate", To: "db", Label: ":5432"},
+		{From: "web", To: "migrate", Label: "uses", Obvious: true},
+		{From: "migrate", To: "db", Label: ":5432", Obvious: true},
 		{From: "web", To: "db", Label: "via migrate"},
 		{From: Users, To: "web"},
 	}
@@ -60,7 +60,10 @@ func TestNamedHostsGetMarkedLines(t *testing.T) {
 		"DB":  {Image: "postgres:17", Aliases: "pg", Hosts: "pg", Ports: "5432:5432"},
 	}
 
-	want := []diagram.Edge{{From: "web", To: "db", Label: "sql (?)", Guessed: true}, {From: Users, To: "web"}}
+	want := []diagram.Edge{
+		{From: "web", To: "db", Label: "sql (?)", Guessed: true, Obvious: true},
+		{From: Users, To: "web"},
+	}
 	if got := (Key{App: app}).Fold(i18n.Text.String).Graph.Edges; !slices.Equal(got[2:], want) {
 		t.Errorf("%+v", got)
 	}

@@ -303,6 +303,7 @@ func (c *conversion) run() (*Application, error) {
 
 	slices.SortStableFunc(c.app.Notes, func(a, b Note) int { return strings.Compare(a.Service, b.Service) })
 	c.generateFiles()
+	c.addUpstreamsFile()
 	slices.SortFunc(c.app.Files, func(a, b source.File) int { return strings.Compare(a.Name, b.Name) })
 
 	return c.app, nil

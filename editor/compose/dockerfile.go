@@ -29,7 +29,12 @@ type stage struct {
 	// exposed has one entry for each port.
 	exposed             []instruction
 	entrypoint, command instruction
+	// copies has one entry for each file or folder that COPY or ADD takes from the context.
+	copies []copiedFile
 }
+
+// copiedFile is a path in the context of a build, with its path in the image.
+type copiedFile struct{ source, target string }
 
 // instruction is the value that an instruction sets, with its line. The words of a command are separated by spaces,
 // even if the command is a JSON array.
@@ -54,6 +59,7 @@ func parseDockerfile(text string, buildArgs map[string]string, target string) *d
 				next = *earlier
 				next.env = maps.Clone(next.env)
 				next.exposed = slices.Clone(next.exposed)
+				next.copies = slices.Clone(next.copies)
 			} else {
 				d.images = append(d.images, next.base)
 			}
@@ -99,6 +105,11 @@ func (s *stage) applyInstruction(i dockersyntax.Instruction, global *stage, buil
 	case "EXPOSE":
 		for port := range strings.FieldsSeq(s.expand(i, i.Text)) {
 			s.exposed = append(s.exposed, instruction{port, i.Line})
+		}
+
+	case "COPY", "ADD":
+		for k := range len(i.Args) - 1 {
+			s.copies = append(s.copies, copiedFile{s.expand(i, i.Args[k]), s.expand(i, i.Args[len(i.Args)-1])})
 		}
 
 	case "ENTRYPOINT":

@@ -15,6 +15,8 @@ import (
 // readTraits finds the traits of all components. It needs their policies.
 func (l *loader) readTraits() {
 	g := l.App.Graph
+	upstreams := l.readUpstreams()
+
 	l.App.Traits = nil
 	for _, folder := range slices.Sorted(maps.Keys(l.Resources)) {
 		owner := g.Component(folder)
@@ -27,7 +29,7 @@ func (l *loader) readTraits() {
 				continue
 			}
 
-			if t := l.traitsOf(c, folder); t != (model.Traits{}) {
+			if t := l.traitsOf(c, folder, upstreams[c.Name]); t != (model.Traits{}) {
 				if l.App.Traits == nil {
 					l.App.Traits = map[string]model.Traits{}
 				}
@@ -39,7 +41,7 @@ func (l *loader) readTraits() {
 
 // traitsOf returns the traits of a component whose recipe is in folder. For a machine, they come from its target. For
 // any other component, they come from the keys of its image and the names of its templates and scripts.
-func (l *loader) traitsOf(c *model.Component, folder string) (t model.Traits) {
+func (l *loader) traitsOf(c *model.Component, folder string, upstreams []string) (t model.Traits) {
 	g := l.App.Graph
 	files := l.Resources[folder]
 	if g.IsMachine(c) {
@@ -49,7 +51,9 @@ func (l *loader) traitsOf(c *model.Component, folder string) (t model.Traits) {
 	if spec := l.Images[c.Name]; spec != nil {
 		t.Ports = strings.Join(spec.List(image.KeyPorts), ",")
 		t.Variables = namedVariables(spec)
-		t.Image, t.Hosts = spec.Values[image.KeyImage], namedHosts(spec)
+		t.Image = spec.Values[image.KeyImage]
+		t.Hosts = namedHosts(spec, upstreams)
+		t.RoutedBy = routingProxy(spec)
 		t.Aliases = strings.ToLower(strings.Join(append(spec.List(image.KeyAliases), spec.List(image.KeyHostname)...),
 			" "))
 

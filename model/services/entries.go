@@ -53,7 +53,8 @@ var portNamePattern = regexp.MustCompile(`[._-](port|PORT)([^a-z.][^.]*)?$|Port$
 
 func isPort(v model.Variable) bool { return v.RandomPort() || portNamePattern.MatchString(v.Name) }
 
-// instancesBehindPublishedPorts returns the paths of the programs that listen on a published port.
+// instancesBehindPublishedPorts returns the paths of the programs that listen on a published port, or get requests
+// from a proxy outside of the application.
 func instancesBehindPublishedPorts(app *model.Application) map[string]bool {
 	found := map[string]bool{}
 	for path, i := range model.Walk(app.Instances) {
@@ -62,7 +63,7 @@ func instancesBehindPublishedPorts(app *model.Application) map[string]bool {
 			ports = app.Traits[i.Component].Ports
 		}
 
-		if ports != "" && Callable(app.Graph, i) { // an image
+		if (ports != "" || isBehindOutsideProxy(app, i.Component)) && Callable(app.Graph, i) { // an image
 			found[path] = true
 			continue
 		}

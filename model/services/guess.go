@@ -55,26 +55,50 @@ func KindOf(component, image string) Kind {
 	return ""
 }
 
-// classifyServices sets Kind, Listens and Entry of each service. A known server is not an entry point if HTTP clients
-// have another entry point, because its port is then published for developers.
+// classifyServices sets Kind, Tool, Listens and Entry of each service. A tool or a known server is not an entry point if
+// HTTP clients have a better one, because its port is then published for developers.
 func (m *Map) classifyServices(app *model.Application) {
 	for k := range m.Services {
 		s := &m.Services[k]
 		if c := app.Graph.Component(s.Component); c != nil && !s.Job {
 			s.Kind = KindOf(s.Component, app.Traits[s.Component].Image)
+			s.Tool = s.Kind == "" && toolOf(app, s.Component) != RoleService
 			s.Listens = s.Kind != "" || slices.ContainsFunc(app.Graph.Exports(c), isPort)
 		}
 	}
 
-	entries := slices.DeleteFunc(Entries(app), func(at string) bool { return m.At(at) == nil })
-	other := slices.ContainsFunc(entries, func(at string) bool { return m.At(at).Kind == "" })
-	for _, at := range entries {
-		m.At(at).Entry = m.At(at).Kind == "" || !other
+	var candidates []*Service
+	for _, at := range Entries(app) {
+		if s := m.At(at); s != nil {
+			candidates = append(candidates, s)
+		}
+	}
+
+	best := 0
+	for _, s := range candidates {
+		best = max(best, s.entryRank())
+	}
+
+	for _, s := range candidates {
+		s.Entry = s.entryRank() == best
+		s.Tool = s.Tool && !s.Entry // an application may consist of nothing but such a tool
 	}
 }
 
+// entryRank returns a number that is higher for the services that users are more likely to open.
+func (s *Service) entryRank() int {
+	switch {
+	case s.Kind != "":
+		return 0
+	case s.Tool:
+		return 1
+	}
+
+	return 2
+}
+
 // guessDependencies adds to m.Guessed the services that mention a host name of another service, which is one of its
-// aliases or the name of its machine.
+// aliases or the name of its machine. It also adds the routes of the proxies that find their backends by labels.
 func (m *Map) guessDependencies(traits map[string]model.Traits) {
 	servicesByHost := map[string][]string{}
 	known := map[[2]string]bool{}
@@ -98,12 +122,17 @@ func (m *Map) guessDependencies(traits map[string]model.Traits) {
 	}
 
 	for _, s := range m.Services {
+		callees := m.routedBy(s, traits)
 		for host := range strings.FieldsSeq(traits[s.Component].Hosts) {
-			for _, to := range servicesByHost[host] {
-				if pair := [2]string{s.Name, to}; !known[pair] && !slices.Contains(servicesByHost[host], s.Name) {
-					known[pair] = true
-					m.Guessed = append(m.Guessed, Dependency{From: s.Name, To: to})
-				}
+			if !slices.Contains(servicesByHost[host], s.Name) {
+				callees = append(callees, servicesByHost[host]...)
+			}
+		}
+
+		for _, to := range callees {
+			if pair := [2]string{s.Name, to}; !known[pair] {
+				known[pair] = true
+				m.Guessed = append(m.Guessed, Dependency{From: s.Name, To: to})
 			}
 		}
 	}

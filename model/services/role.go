@@ -122,7 +122,7 @@ func (m *Map) Roles(app *model.Application) []Role {
 // counts as a proxy if it calls other services.
 func knownRole(app *model.Application, s Service, callsOthers bool) Role {
 	c := app.Graph.Component(s.Component)
-	names := []string{imageName(app.Traits[s.Component].Image), s.Component}
+	names := []string{imageName(app.Traits[s.Component].Image), s.Component, s.Name}
 	isBackend := func(i model.Import) bool { return i.Prefix == backendPrefix }
 	isHAProxy := func(name string) bool { return strings.EqualFold(name, "haproxy") }
 

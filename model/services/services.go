@@ -18,6 +18,8 @@ type Service struct {
 	Job bool
 	// External is true if the service exists elsewhere. Its replicas are stand-ins.
 	External bool
+	// Tool is true for a tool of developers, such as a mail catcher, on which no request of a user depends.
+	Tool bool
 	// Listens is true if the service exports a port, or is a known server.
 	Listens bool
 	// Kind is "" unless the service is a known server.
@@ -47,8 +49,8 @@ type Dependency struct {
 type Map struct {
 	Services     []Service
 	Dependencies []Dependency
-	// Guessed are the dependencies without an import, where From mentions the host of To in its environment or its
-	// command.
+	// Guessed are the dependencies without an import, where From mentions the host of To in its environment, its
+	// command or its configuration, or is a proxy that To asks for requests.
 	Guessed []Dependency
 	Idle    []string // the paths of the machines with nothing on them
 	byPath  map[string]int

@@ -53,7 +53,7 @@ func Unconnected(g *model.Graph, m *services.Map, proxied []string, hasCommand f
 				(!hasCommand(service.Component) && !backgroundName.MatchString(service.Name))
 		}
 
-		if open && !reached[service.Name] && !service.Job && !service.External {
+		if open && !reached[service.Name] && !service.Job && !service.External && !service.Tool {
 			names = append(names, service.Name)
 		}
 	}
@@ -62,8 +62,10 @@ func Unconnected(g *model.Graph, m *services.Map, proxied []string, hasCommand f
 }
 
 // Follow makes a new visitor assume the guessed calls of m. Once a replica of one of the unconnected services stops,
-// the visitor reports the effect as unknown.
+// the visitor reports the effect as unknown. Calls to the tools of developers do not count.
 func (v *Visitor) Follow(m *services.Map, unconnected []string) {
+	v.ignoreTools(m)
+
 	for _, d := range m.Guessed {
 		var to []string
 		for _, c := range m.Named(d.To).Copies {
@@ -89,6 +91,33 @@ func (v *Visitor) Follow(m *services.Map, unconnected []string) {
 	v.checked = false
 	v.totalOutage = false
 	v.Check(v.since)
+}
+
+// ignoreTools drops the present and the future calls to the tools among the services.
+func (v *Visitor) ignoreTools(m *services.Map) {
+	v.tools = map[string]bool{}
+	for _, service := range m.Services {
+		for _, c := range service.Copies {
+			if service.Tool {
+				v.tools[c.Path] = true
+			}
+		}
+	}
+
+	for _, n := range v.all {
+		if slices.ContainsFunc(n.Calls, v.leadsToTool) {
+			v.Set(n.Process)
+		}
+	}
+}
+
+// leadsToTool reports whether a call goes to nothing but tools, or did so before it lost its endpoints.
+func (v *Visitor) leadsToTool(c Call) bool {
+	if len(c.To) == 0 {
+		return v.tools[c.Last]
+	}
+
+	return !slices.ContainsFunc(c.To, func(e Endpoint) bool { return !v.tools[e.Path] })
 }
 
 // inheritAssumedCalls makes a new process, such as a surge replica, make and receive the same assumed calls as the

@@ -69,7 +69,8 @@ type Visitor struct {
 	defects int
 	walks   uint64
 
-	balancers []string // see Retry
+	balancers []string        // see Retry
+	tools     map[string]bool // the paths of the processes on which no request depends
 	rerouted  bool
 	assuming  []*node  // the nodes that have assumed calls
 	unknown   []string // the Unconnected services of which a process has stopped
@@ -117,6 +118,10 @@ func (v *Visitor) Set(p Process) {
 	}
 	if p.Up && n.assumed != nil {
 		p.Calls = slices.Concat(p.Calls, n.assumed)
+	}
+
+	if slices.ContainsFunc(p.Calls, v.leadsToTool) {
+		p.Calls = slices.DeleteFunc(slices.Clone(p.Calls), v.leadsToTool)
 	}
 
 	v.countCalls(n, -1)

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/theme"
 )
 
 // foldedRun shows the services of lamp, whose second guest book is unresolved, and selects Tomcat.
@@ -135,4 +136,75 @@ func TestAStartLeavesTheJobsOnAServiceAlone(t *testing.T) {
 	if !reflect.DeepEqual(d.out[0], want) {
 		t.Errorf("%+v", d.out)
 	}
+}
+
+func TestAPredictionNeverReplacesTheState(t *testing.T) {
+	const prediction = "If its machine were lost: down until you act. F: add a repair rule"
+
+	d := foldedRun(t)
+	d.send(pane.Marks{"mysql": {Text: prediction}}, pane.Selected{Instance: "/back"})
+	for _, size := range [][2]int{{160, 40}, {80, 17}, {80, 8}, {40, 14}, {30, 5}} {
+		d.w, d.h = size[0], size[1]
+		_, after, hasState := strings.Cut(d.screen(), "mysql  ● started")
+		if hasPrediction := strings.Contains(after, "△ If its machine"); !hasState || (d.w >= 80 && !hasPrediction) {
+			t.Errorf("%v:\n%s", size, d.screen())
+		}
+	}
+}
+
+func TestTheLegendHasOnlyTheMarksOnTheScreen(t *testing.T) {
+	d := drive(t, 80, 17)
+	d.keys("esc")
+	d.expect("×2 replicas", "─▸ needs", "-weak point", "-started", "-optional", "-guessed")
+
+	d.send(pane.Running{View: running(d.p.app)}, pane.Marks{"mysql": {}})
+	d.expect("● started   △ weak point", "-unresolved")
+
+	d.th = theme.ASCII()
+	d.expect("* started   & weak point   x2 replicas   -> needs")
+}
+
+func TestStatesMoveNoBox(t *testing.T) {
+	d := foldedRun(t)
+	for _, size := range [][2]int{{160, 40}, {80, 17}, {60, 8}, {40, 14}} {
+		d.w, d.h = size[0], size[1]
+		d.screen()
+
+		before := d.p.pic
+		for _, state := range []lifecycle.State{lifecycle.NotDeployed, lifecycle.Problem, lifecycle.DeployedStarted} {
+			v := running(d.p.app)
+			for i := range v.Statuses {
+				v.Statuses[i].State = state
+			}
+
+			d.send(pane.Running{View: v})
+			if d.screen(); d.p.pic != before {
+				t.Errorf("%v: %v has changed the layout", size, state)
+			}
+		}
+	}
+}
+
+func TestASmallBoxNamesAFailureInPlaceOfItsRole(t *testing.T) {
+	d := foldedRun(t)
+	d.w, d.h = 70, 6
+	d.expect("load balancer", "1/2 unresolved", "-web service")
+}
+
+func TestDownFollowsTheArrowsFromLeftToRight(t *testing.T) {
+	d := foldedRun(t)
+	d.keys("down")
+	d.expect("mysql  ● started")
+	d.keys("up up")
+	d.expect("haproxy  ● started")
+}
+
+func TestAFailureOffScreenIsNamed(t *testing.T) {
+	d := foldedRun(t)
+	d.w, d.h = 50, 3
+
+	v := running(d.p.app)
+	v.Statuses[len(v.Statuses)-1].State = lifecycle.Problem
+	d.send(pane.Running{View: v}, pane.Selected{Instance: "/front"})
+	d.expect("▾ 2 more (✗ mysql)")
 }

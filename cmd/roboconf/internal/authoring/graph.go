@@ -3,6 +3,8 @@ package authoring
 import (
 	"cmp"
 	"context"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -13,14 +15,18 @@ import (
 	"github.com/roboconf/workbench/diagram"
 	"github.com/roboconf/workbench/diagram/export"
 	"github.com/roboconf/workbench/diagram/scene"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
 type graphOptions struct {
-	format, zoom string
-	types, ascii bool
-	services     bool
-	width        int
+	format, zoom        string
+	types, ascii        bool
+	services, instances bool
+	// hasView means that a flag has chosen between services, instances and components.
+	hasView bool
+	width   int
 }
 
 // zooms are the levels of detail, from low to high.
@@ -34,9 +40,11 @@ func GraphCommand(s cli.Streams) *cobra.Command {
 		Short: "Draw a diagram of an application",
 		Long: "Draws a diagram of the application. With --services, it has one box for each service and its " +
 			"replicas, as in the workbench.\n\n" +
-			"By default, each instance is drawn inside its parent, with arrows from the instances that import " +
+			"With --instances, each instance is drawn inside its parent, with arrows from the instances that import " +
 			"variables to those that export them. With --types, or if there are no instances, the components are " +
 			"drawn instead.\n\n" +
+			"A Compose file, or a project that roboconf init has set up, is drawn as services in the formats text, " +
+			"svg and png. In all other cases, the default is instances.\n\n" +
 			"FILE is a Compose file, or - for the standard input. Its services are drawn without creating an " +
 			"application.",
 		Example: "  roboconf graph --services\n" +
@@ -47,6 +55,11 @@ func GraphCommand(s cli.Streams) *cobra.Command {
 			if o.services && (o.types || cmd.Flags().Changed("zoom")) {
 				return i18n.Errorf("--services cannot be used with --types or --zoom")
 			}
+			if o.instances && (o.services || o.types) {
+				return i18n.Errorf("--instances cannot be used with --services or --types")
+			}
+
+			o.hasView = slices.ContainsFunc([]string{"services", "instances", "types", "zoom"}, cmd.Flags().Changed)
 			return o.run(cmd.Context(), s, appdir.Of(args))
 		},
 	}
@@ -55,6 +68,7 @@ func GraphCommand(s cli.Streams) *cobra.Command {
 	cmd.Flags().StringVar(&o.zoom, "zoom", "names", "level of detail: machines, names or details")
 	cmd.Flags().BoolVar(&o.types, "types", false, "draw components instead of instances")
 	cmd.Flags().BoolVar(&o.services, "services", false, "draw services instead of instances")
+	cmd.Flags().BoolVar(&o.instances, "instances", false, "draw each instance inside its machine")
 	cmd.Flags().BoolVar(&o.ascii, "ascii", false, "use only ASCII characters in the text output")
 	cmd.Flags().IntVar(&o.width, "width", 100, "maximum width in columns (svg, png, text)")
 	cli.CompleteWords(cmd, "format", export.Formats()...)
@@ -88,6 +102,12 @@ func (o graphOptions) run(ctx context.Context, s cli.Streams, dir string) error 
 		return err
 	}
 
+	// Scripts read the node names in DOT and Mermaid, so these formats keep their default.
+	isForPeople := o.format != "dot" && o.format != "mermaid"
+	if !o.hasView && isForPeople && isProject(dir) {
+		o.services = true
+	}
+
 	if !o.types && len(app.Instances) == 0 {
 		s.Notify("%s has no instances: drawing its components", dir)
 		o.types = true
@@ -109,4 +129,15 @@ func (o graphOptions) run(ctx context.Context, s cli.Streams, dir string) error 
 	}
 
 	return write(s.Out, key.Graph(), options)
+}
+
+// isProject reports whether a name stands for a Compose file, or for an application that roboconf init has generated.
+// The instances of such an application say no more than its services.
+func isProject(name string) bool {
+	if isComposeInput(name) {
+		return true
+	}
+
+	_, err := os.Stat(filepath.Join(workspace.ModelOf(name), config.InitRecord))
+	return err == nil
 }

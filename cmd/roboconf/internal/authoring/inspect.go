@@ -61,9 +61,7 @@ func (o inspectOptions) run(ctx context.Context, s cli.Streams, dir string) erro
 // loadApplication loads an application folder, or converts a Compose file in memory. The name "-" stands for the
 // standard input.
 func loadApplication(ctx context.Context, s cli.Streams, name string) (*model.Application, error) {
-	info, err := os.Stat(name)
-	isFile := err == nil && !info.IsDir()
-	if name != "-" && !isFile {
+	if !isComposeInput(name) {
 		return appfiles.Read(s, name)
 	}
 
@@ -78,6 +76,12 @@ func loadApplication(ctx context.Context, s cli.Streams, name string) (*model.Ap
 	}
 
 	return appfiles.ReadFS(s, name, files)
+}
+
+// isComposeInput reports whether an argument names a file or the standard input, instead of the folder of an application.
+func isComposeInput(name string) bool {
+	info, err := os.Stat(name)
+	return name == "-" || (err == nil && !info.IsDir())
 }
 
 // writeModel prints the model as text.
