@@ -122,3 +122,33 @@ func (p *driver) paint(name string) {
 	p.Background(true)
 	p.frame(name + "-dark")
 }
+
+// The diagram shows every service, or says how many are off screen.
+func TestTheDiagramAccountsForEveryService(t *testing.T) {
+	for count, sitAt := range map[int]func(testing.TB, int, int) *driver{
+		3: sitAtThree, 8: sitAtEight, 25: sitAtTwentyFive,
+	} {
+		p := sitAt(t, 80, 24)
+		check := func(when string) {
+			for _, size := range [][2]int{{160, 50}, {80, 24}} {
+				p.Resize(size[0], size[1])
+				p.paint(fmt.Sprintf("diagram-%d-%s-%dx%d", count, when, size[0], size[1]))
+
+				if count == 25 && size[1] == 24 {
+					p.See(" more")
+				} else {
+					p.seeAllServices()
+				}
+			}
+		}
+
+		p.Keys("ctrl+k", "t")
+		check("design")
+
+		p.Keys("f5")
+		p.WaitRest()
+		p.Keys("ctrl+k", "t", "shift+tab", "!", "k")
+		p.Wait("the machine is missed", func(screen string) bool { return strings.Contains(screen, "⊘ unreachable") })
+		check("failure")
+	}
+}

@@ -437,7 +437,7 @@ func (p *Pane) neighbourNames(id string, ends func(diagram.Edge) (here, there st
 		}
 	}
 
-	if more := len(out) - limit; more > 0 {
+	if more := len(out) - limit; more > 1 { // one more name takes no more room than "1 more"
 		out = append(out[:limit], p.theme.TranslatePlain(i18n.Textf("%d more", more)))
 	}
 
