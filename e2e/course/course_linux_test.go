@@ -81,7 +81,7 @@ func playFromKit(t *testing.T, first, last int, kitFlags ...string) {
 		s.solve(first+i, e)
 	}
 	s.press("ctrl+q")
-	s.until("Supprimer ses conteneurs", true)
+	s.until("Supprimer les conteneurs", true)
 	s.press("enter")
 	s.ends()
 
