@@ -31,7 +31,8 @@ func TestGuides(t *testing.T) {
 				clitest.Write(t, filepath.Join(shell.Dir, name), text)
 			}
 
-			page.Steps = slices.Insert(page.Steps, 0, manualtest.Step{Place: "set-up", Command: "roboconf init"})
+			setUp := manualtest.Step{Place: "set-up", Command: "roboconf init", Lines: []string{"…"}}
+			page.Steps = slices.Insert(page.Steps, 0, setUp)
 			shell.Type(t, page)
 		})
 	}

@@ -39,18 +39,20 @@ func (r *recorder) Errorf(format string, args ...any) { r.failures += fmt.Sprint
 func TestTyping(t *testing.T) {
 	const files = "~a/b.txt~:\n\n~~~\none  1\n~~~\nAdd to ~a/b.txt~:\n~~~\ntwo HOST\n~~~\n"
 	for block, failure := range map[string]string{
-		"$ cd a\n$ cat b.txt\none 1\n…\nt… here":      "",
-		"$ export A=HOST\n$ echo $A\nhere":            "",
-		"$ cat # asks for the key\nsesame":            "",
-		"$ false # exit code 1":                       "",
-		"$ tail -f a/b.txt # until Ctrl-C\none\n$ ls": "",
-		"$ cat a/b.txt\ntwo\none":                     `lacks "one"`,
-		"$ false":                                     "want exit code 0",
-		"$ true # exit code 1":                        "want exit code 1",
-		"$ cat # asks for more":                       "no answer",
-		"$ exit 1\nearlier":                           "",
-		"$ exit 1\nlater":                             `lacks "later"`,
-		"output":                                      "needs a command",
+		"$ cd a\n$ cat b.txt\none 1\n…\nt… here":       "",
+		"$ export A=HOST\n$ echo $A\nhere":             "",
+		"$ cat # asks for the key\nsesame":             "",
+		"$ false # exit code 1":                        "",
+		"$ tail -f a/b.txt # until Ctrl-C\none 1\n$ :": "",
+		"$ cat a/b.txt\n…\ntwo here\none 1":            `lacks "one 1"`,
+		"$ echo one two\none":                          `lacks "one"`,
+		"$ echo one":                                   `omits "one"`,
+		"$ false":                                      "want exit code 0",
+		"$ true # exit code 1":                         "want exit code 1",
+		"$ cat # asks for more":                        "no answer",
+		"$ exit 1\nearlier":                            "",
+		"$ exit 1\nlater":                              `lacks "later"`,
+		"output":                                       "needs a command",
 	} {
 		page, err := parse(files + "~~~console\n" + block + "\n~~~")
 		if err != nil {
@@ -65,21 +67,6 @@ func TestTyping(t *testing.T) {
 		shell.Type(r, page)
 		if (r.failures == "") != (failure == "") || !strings.Contains(r.failures, failure) {
 			t.Errorf("%q fails with %q, want %q", block, r.failures, failure)
-		}
-	}
-}
-
-func TestExactPagesShowTheWholeOutput(t *testing.T) {
-	for marker, fails := range map[string]bool{"files": false, "files, exact": true} {
-		page, err := parse("<!-- test: " + marker + " -->\n~~~console\n$ echo one two\none\n~~~")
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		r := &recorder{TB: t}
-		(&Shell{Dir: t.TempDir(), Env: os.Environ()}).Type(r, page)
-		if (r.failures != "") != fails {
-			t.Errorf("%s: the failures are %q", marker, r.failures)
 		}
 	}
 }

@@ -27,8 +27,9 @@ var (
 	resultRow    = regexp.MustCompile(`^[✔✘] `)
 	markedRow    = regexp.MustCompile(`^[✔✘!-] `)
 
-	// builtImageRow is missing from the output if the engine still has the image of an earlier run.
-	builtImageRow = regexp.MustCompile(`(?m)^ *✔ image +(built|construite) .*$`)
+	// occasionalLine matches the row of an image that was not in the engine's cache, and the notice of a slow stop.
+	occasionalLine = regexp.MustCompile(`(?m)^( *✔ image +(built|construite) |` +
+		`waiting for .* to stop; it will be killed after |en attente de l'arrêt de ).*$`)
 
 	// buildProgress matches what a pipe gets of a build: its first line, the indented steps, and its last line.
 	buildProgress = regexp.MustCompile(`(?m)^(building|construction de) .*\n(  .*\n)*` +
@@ -39,8 +40,8 @@ var (
 // the number of spaces do not count. Consecutive rows that begin with ✔ may come in any order, because services start
 // in parallel. The page may omit the progress that only a pipe keeps.
 func CheckOutput(output, shown string) error {
-	output = builtImageRow.ReplaceAllString(output, "")
-	shown = builtImageRow.ReplaceAllString(shown, "")
+	output = occasionalLine.ReplaceAllString(output, "")
+	shown = occasionalLine.ReplaceAllString(shown, "")
 
 	if compare(output, shown) == nil {
 		return nil

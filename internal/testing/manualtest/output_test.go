@@ -28,6 +28,7 @@ func TestCheckOutput(t *testing.T) {
 		},
 		"rows without their title": {"Updating\n✔ db up", "✔ db up", "lacks"},
 		"an image from the cache":  {"Updating\n✔ web up", "Updating\n  ✔ image  built  0.6s\n✔ web up", ""},
+		"a slow stop":              {"cleaning up\nwaiting for web to stop; it will be killed after 10s", "cleaning up", ""},
 		"no output":                {"", "", ""},
 		"nothing shown":            {update, "", `omits "Updating"`},
 		"the end is missing":       {update, "Updating", `omits "✔ db started 1.5s"`},

@@ -41,7 +41,6 @@ type Step struct {
 	Comment string // the shell comment after the command
 	File    string
 	Lines   []string
-	Exact   bool // whether Lines are the whole output, as in CheckOutput
 }
 
 // Page contains the steps of one file of the manual.
@@ -51,7 +50,7 @@ type Page struct {
 }
 
 var (
-	bedMarkerPattern   = regexp.MustCompile(`^<!-- test: (.*?)(, exact)? -->$`)
+	bedMarkerPattern   = regexp.MustCompile(`^<!-- test: (.*) -->$`)
 	fileAbovePattern   = regexp.MustCompile("`([\\w./-]+\\.\\w+|\\w+file)`:$")
 	commandLinePattern = regexp.MustCompile(`^(\$ |(\w+=\S* )*roboconf( [^:\s]+( |$)|$))`)
 	commentPattern     = regexp.MustCompile(`\s+# `)
@@ -73,14 +72,12 @@ func (s Step) ExitCode() int {
 func Parse(name, text string) (Page, error) {
 	page := Page{Name: name}
 	bed := None
-	exact := false
 	above := ""
 	lines := strings.Split(text, "\n")
 	for i := 0; i < len(lines); i++ {
 		line := strings.TrimSpace(lines[i])
 		if found := bedMarkerPattern.FindStringSubmatch(line); found != nil {
 			bed = Bed(found[1])
-			exact = found[2] != ""
 			if !slices.Contains(beds, bed) {
 				return page, fmt.Errorf("%s: no test has the bed %q: use one of %q", page.position(i), bed, beds)
 			}
@@ -94,11 +91,7 @@ func Parse(name, text string) (Page, error) {
 
 			block := lines[i+1 : i+1+n]
 			if language == "console" {
-				first := len(page.Steps)
 				page.addConsoleBlock(bed, i+1, block)
-				for added := first; added < len(page.Steps); added++ {
-					page.Steps[added].Exact = exact
-				}
 			} else if file := fileAbovePattern.FindStringSubmatch(above); file != nil {
 				page.Steps = append(page.Steps, Step{Place: page.position(i), Bed: bed, File: file[1], Lines: block})
 			} else {

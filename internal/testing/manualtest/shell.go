@@ -8,8 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -45,7 +43,7 @@ type session struct {
 	running *process // the command that runs until Ctrl-C, if any
 }
 
-// Type runs the steps of a page, and returns whether all of them could be run. Missing output fails the test, but does
+// Type runs the steps of a page, and returns whether all of them could be run. Other output fails the test, but does
 // not stop the page.
 func (s *Shell) Type(t testing.TB, page Page) bool {
 	t.Helper()
@@ -147,7 +145,7 @@ func (x *session) runToCompletion(step Step) error {
 
 // expectOutput fails the test unless the output is what the step shows.
 func (x *session) expectOutput(step Step, output string) {
-	if err := step.checkOutput(output, x.stepText(step)); err != nil {
+	if err := CheckOutput(output, x.stepText(step)); err != nil {
 		x.t.Errorf("%s: %s: %v", step.Place, step.Command, err)
 	}
 }
@@ -217,7 +215,7 @@ func (x *session) awaitOutput(step Step) error {
 	}
 
 	x.running.output.Until(x.t, 0, step.Place, func() error {
-		return step.checkOutput(x.running.String(), shown)
+		return CheckOutput(x.running.String(), shown)
 	})
 	return nil
 }
@@ -234,36 +232,4 @@ func (x *session) interruptRunning() {
 
 	<-x.running.ended
 	x.running = nil
-}
-
-// checkOutput compares the output of the step's command with what the page shows.
-func (s Step) checkOutput(output, shown string) error {
-	if s.Exact {
-		return CheckOutput(output, shown)
-	}
-
-	return checkFragments(output, shown)
-}
-
-// checkFragments checks that each wanted line is part of a line of the output, in order. "…" stands for any text. The
-// number of spaces does not matter.
-func checkFragments(output, want string) error {
-	squeeze := func(line string) string { return strings.Join(strings.Fields(line), " ") }
-	rest := strings.Split(output, "\n")
-	for line := range strings.Lines(want) {
-		line = squeeze(line)
-		if line == "" || line == "…" {
-			continue
-		}
-
-		pattern := regexp.MustCompile(strings.ReplaceAll(regexp.QuoteMeta(line), "…", ".*"))
-		at := slices.IndexFunc(rest, func(printed string) bool { return pattern.MatchString(squeeze(printed)) })
-		if at < 0 {
-			return fmt.Errorf("the output lacks %q at its place:\n%s", line, output)
-		}
-
-		rest = rest[at+1:]
-	}
-
-	return nil
 }
