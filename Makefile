@@ -46,7 +46,7 @@ CATALOGUE := ./model/diag
 
 .DEFAULT_GOAL := help
 .PHONY: help env build run test e2e e2e-setup long-tests soak test-kills test-kubernetes test-openstack check fmt fmt-check vet staticcheck race stories shell java fresh
-.PHONY: compile compile-race screenshots bench bench-compare contest fuzz golden generate audit dist try-package clean
+.PHONY: compile compile-race screenshots animation bench bench-compare contest fuzz golden generate audit dist try-package clean
 .PHONY: tidy-check workflows coverage linux-programs cross cross-types stand-ins remove-stand-ins try-projects
 
 help: ## list the targets
@@ -174,6 +174,9 @@ generate: ## write the generated files again
 
 screenshots: ## paint the images of docs/screenshots.md again
 	go test -run FreshScreenshots ./tui -update
+
+animation: build ## record the animation of the README again, from bin/roboconf in a pseudo terminal
+	go run ./internal/testing/animation bin/roboconf samples/lamp docs/images/demo.gif
 
 bench: e2e-setup ## run the benchmarks; compare two runs with: go tool -modfile=tools/go.mod benchstat OLD NEW
 	go test -tags e2e -run '^$$' -bench . -benchmem ./...

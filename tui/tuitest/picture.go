@@ -85,7 +85,8 @@ func PNG(g *cell.Grid, on Palette, path string) error {
 		return fmt.Errorf("write picture: %w", err)
 	}
 
-	if err := (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(f, quantize(img)); err != nil {
+	encoder := png.Encoder{CompressionLevel: png.BestCompression}
+	if err := encoder.Encode(f, quantize(pngColours, img)[0]); err != nil {
 		f.Close()
 		return fmt.Errorf("write picture %s: %w", path, err)
 	}
@@ -93,39 +94,58 @@ func PNG(g *cell.Grid, on Palette, path string) error {
 	return f.Close()
 }
 
-// quantize returns the image with a palette of 256 colours, which takes a third of the bytes. The palette contains the
-// most frequent colours that are visibly different, so a single red character stays red and shades at the edges of
-// letters get the nearest colour.
-func quantize(img *image.RGBA) image.Image {
-	at := func(i int) color.RGBA {
+// pngColours is the largest number of colours in the palette of a PNG file.
+const pngColours = 256
+
+// quantize returns the images with one palette of at most size colours. That takes a third of the bytes. The palette
+// contains the most frequent colours that are visibly different, so a single red character stays red and shades at the
+// edges of letters get the nearest colour.
+func quantize(size int, images ...*image.RGBA) []*image.Paletted {
+	at := func(img *image.RGBA, i int) color.RGBA {
 		return color.RGBA{img.Pix[4*i], img.Pix[4*i+1], img.Pix[4*i+2], img.Pix[4*i+3]}
 	}
-	seen := map[color.RGBA]int{}
-	for i := range len(img.Pix) / 4 {
-		seen[at(i)]++
+
+	counts := map[color.RGBA]int{}
+	for _, img := range images {
+		for i := range len(img.Pix) / 4 {
+			counts[at(img, i)]++
+		}
 	}
 
-	often := slices.SortedFunc(maps.Keys(seen), func(a, b color.RGBA) int {
-		return cmp.Or(seen[b]-seen[a], int(a.R)-int(b.R), int(a.G)-int(b.G), int(a.B)-int(b.B))
+	palette := choosePalette(size, counts)
+	indexes := map[color.RGBA]uint8{}
+	for c := range counts {
+		indexes[c] = uint8(palette.Index(c))
+	}
+
+	var results []*image.Paletted
+	for _, img := range images {
+		out := image.NewPaletted(img.Rect, palette)
+		for i := range out.Pix {
+			out.Pix[i] = indexes[at(img, i)]
+		}
+
+		results = append(results, out)
+	}
+
+	return results
+}
+
+// choosePalette returns the most frequent colours that are visibly different, at most size of them.
+func choosePalette(size int, counts map[color.RGBA]int) color.Palette {
+	byFrequency := slices.SortedFunc(maps.Keys(counts), func(a, b color.RGBA) int {
+		return cmp.Or(counts[b]-counts[a], int(a.R)-int(b.R), int(a.G)-int(b.G), int(a.B)-int(b.B))
 	})
+
 	var palette color.Palette
-	for _, c := range often {
-		if len(palette) < 256 &&
-			!slices.ContainsFunc(palette, func(p color.Color) bool { return looksAlike(c, p.(color.RGBA)) }) {
+	for _, c := range byFrequency {
+		isAlike := func(p color.Color) bool { return looksAlike(c, p.(color.RGBA)) }
+		if len(palette) < size && !slices.ContainsFunc(palette, isAlike) {
 			palette = append(palette, c)
 		}
 	}
 
-	for _, c := range often {
-		seen[c] = palette.Index(c)
-	}
-
-	out := image.NewPaletted(img.Rect, palette)
-	for i := range out.Pix {
-		out.Pix[i] = uint8(seen[at(i)])
-	}
-
-	return out
+	return palette
 }
 
 // looksAlike reports whether two colours are too similar to be distinguished in an image of text.

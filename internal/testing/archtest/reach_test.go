@@ -197,6 +197,8 @@ var mayReach = []importRule{
 	{"editor/workspace", noScreen, language + "editor/langquery"},
 	{"internal/...", "internal tools know the model, not the programs", world + `
 		internal/... github.com/... charm.land/... golang.org/x/...`},
+	{"internal/testing/animation", "it records the program from outside", cells + `
+		internal/cell tui/tuitest tui/tuitest/terminal github.com/creack/pty golang.org/x/...`},
 	{"internal/testing/archtest", leaf, ""},
 	{"internal/sys/atomicfile", leaf, ""},
 	{"internal/codec/jsonfile", leaf, "internal/sys/atomicfile"},
@@ -638,5 +640,5 @@ var mayReach = []importRule{
 		cells + "internal/cell golang.org/x/image",
 	},
 	{"tui/tuitest/terminal", "it runs whole programs", cells + `
-		github.com/creack/pty golang.org/x/sys golang.org/x/text`},
+		internal/cell github.com/creack/pty golang.org/x/sys golang.org/x/text`},
 }

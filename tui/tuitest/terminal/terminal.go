@@ -17,6 +17,8 @@ import (
 
 	"github.com/charmbracelet/x/vt"
 	"github.com/creack/pty"
+
+	"github.com/roboconf/workbench/internal/cell"
 )
 
 // Terminal is a pseudo terminal with one program. It is safe for concurrent use.
@@ -102,6 +104,23 @@ func (t *Terminal) Text() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.screen.String()
+}
+
+// Grid returns a copy of the screen with its colours, which tuitest.PNG and tuitest.GIF can paint.
+func (t *Terminal) Grid() *cell.Grid {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	grid := cell.New(t.screen.Width(), t.screen.Height())
+	for y := range t.screen.Height() {
+		for x := range t.screen.Width() {
+			if c := t.screen.CellAt(x, y); c != nil {
+				grid.Put(x, y, c.Content, c.Style)
+			}
+		}
+	}
+
+	return grid
 }
 
 // Raw returns all bytes that the program has written.
