@@ -51,7 +51,7 @@ func TestContainersByKeys(t *testing.T) {
 	e2e.Docker.Require(t)
 	p := sitAtContainers(t)
 	p.Keys("f5")
-	p.See("Run Lamp", "Simulation", "Lab")
+	p.See("Run Lamp", "Simulate it", "Lab")
 	p.Keys("l")
 	p.events.For(t, 0, "an application server", reaches("/app1/tomcat", lifecycle.DeployedStarted))
 	p.until("●10/10", "● mysql ", "● tomcat 2/2", "mysql ●")

@@ -36,6 +36,6 @@ func (p *staging) servesAColleague(t *testing.T) {
 	term := clitest.Open(t, colleague.program, clone, 80, 24, colleague.env...)
 	term.Press("\x0b3") // ^K 3
 	term.Shows("staging, managed on")
-	term.Press("\x1b[F\x1b[A\r") // End, Up: the last row adds a destination
+	term.Press("\x1b[F\x1b[A\r") // End, Up: the last row adds an environment
 	term.Shows("●6/6")
 }

@@ -43,7 +43,7 @@ func TestPushByKeys(t *testing.T) {
 	p.roboconf(t, "6 of 6 started", "status", deployment.In(p.dir, "staging"))
 
 	term = clitest.Open(t, p.program, p.dir, 80, 24, p.env...)
-	term.Shows("●6/6", "the deployment is up to date") // it returns to Promote
+	term.Shows("●6/6", "the deployment is up to date") // it returns to Deploy
 	term.Press("\x0f")                                 // ^O
 	term.Press("model.instances\r")
 	term.Shows("count: 2;")
@@ -73,7 +73,7 @@ func destroys(term clitest.Terminal, losses string) {
 	term.Shows("is undeployed")
 }
 
-// workbench opens the application in a folder, and selects its environment among the destinations, which must show a
+// workbench opens the application in a folder, and selects its environment in the Deploy view, which must show a
 // text. The program gives hosts only three seconds to answer, so a busy machine may need another try.
 func (p *staging) workbench(t *testing.T, dir, want string) (term clitest.Terminal) {
 	t.Helper()
@@ -82,11 +82,11 @@ func (p *staging) workbench(t *testing.T, dir, want string) (term clitest.Termin
 		term = clitest.Open(t, p.program, dir, 80, 24, p.env...)
 		term.Press("\x0b3") // ^K 3
 		term.Shows("staging: " + p.Addresses[0])
-		term.Press("\x1b[F\x1b[A") // End, Up: the last row adds a destination
+		term.Press("\x1b[F\x1b[A") // End, Up: the last row adds an environment
 
 		answered := func(screen string) bool {
 			return strings.Contains(screen, want) || strings.Contains(screen, "Requirements") ||
-				strings.Contains(screen, "It is not known")
+				strings.Contains(screen, "Cannot tell whether it is deployed")
 		}
 
 		if err := term.Wait(clitest.Context(t), answered); err != nil {

@@ -19,6 +19,8 @@ func TestTerminalStory(t *testing.T) {
 
 	dir := deploymenttest.Sample(t, "hello")
 	term := clitest.Open(t, e2e.Program(t, "roboconf"), dir, 120, 36)
+	term.Press("\x0be") // ^K e
+	term.Shows("Ln 1 ")
 	term.Press("# typed\r")
 	term.Shows("# typed")
 	term.Press("\x13") // ^S
@@ -30,7 +32,7 @@ func TestTerminalStory(t *testing.T) {
 	}
 
 	term.Press("\x1b[15~") // F5
-	term.Shows("Simulation")
+	term.Shows("Simulate it")
 	term.Press("s")
 	term.Shows("steady", "started")
 	term.Quit()

@@ -63,7 +63,7 @@ func (s *student) solve(number int, e *course.Exercise) {
 			s.see(awaited[0].pattern)
 			awaited = awaited[1:]
 		case in.Text == "f5":
-			s.see(`┌─ .*(Simulation :|Oui|Fermer)`)
+			s.see(`┌─ .*(Simuler|Oui|Fermer)`)
 		case in.Kind == coursetest.Wait:
 			s.rest()
 		}

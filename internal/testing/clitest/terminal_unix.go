@@ -25,7 +25,7 @@ func Open(t testing.TB, program, dir string, columns, lines int, env ...string) 
 	t.Helper()
 
 	term := Start(t, exec.Command(program, dir), columns, lines, env...)
-	// The workbench returns to the Promote tab if the user left it there.
+	// The workbench returns to the Deploy view if the user left it there.
 	opened := func(screen string) bool {
 		return strings.Contains(screen, "main.graph") || strings.Contains(screen, "[3 Deploy]")
 	}
