@@ -137,7 +137,8 @@ func (s *Screen) leaveAltScreen(err error) error {
 	}
 
 	s.renderer.ExitAltScreen()
-	_, _ = s.renderer.WriteString(ansi.SetCursorStyle(0)) // the user's default cursor; writing to a buffer cannot fail
+	// The last frame may have hidden the cursor or changed its style. Writing to a buffer cannot fail.
+	_, _ = s.renderer.WriteString(ansi.SetCursorStyle(0) + ansi.SetModeTextCursorEnable)
 	return s.flush()
 }
 
