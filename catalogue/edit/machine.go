@@ -145,7 +145,20 @@ func (d *Draft) removeBaseMachine() error {
 // defaultTargetText returns the content of the target file for a new base machine type.
 func (d *Draft) defaultTargetText(name string) string {
 	id := model.TargetID(kebabCase(d.Model().App.Descriptor.Name + "-" + name))
-	return "id = " + id + "\nname = Containers\nhandler = docker\n" + d.debianRelease().Line()
+	return "id = " + id + "\nname = Containers\nhandler = docker\n" + d.debianLine()
+}
+
+// debianLine returns the line of a new target that selects the release of the application, or "" if no machine type
+// names a release.
+func (d *Draft) debianLine() string {
+	namesRelease := func(c *model.Component) bool {
+		return d.graph().IsMachine(c) && d.targetOf(c.Name)[debian.Key] != ""
+	}
+	if !slices.ContainsFunc(d.graph().Components(), namesRelease) {
+		return ""
+	}
+
+	return debian.Key + " = " + d.debianRelease().Number() + "\n"
 }
 
 // debianRelease returns the newest Debian release that any machine type names, so that new machines stay on the
