@@ -19,9 +19,6 @@ type Frame struct {
 	Duration time.Duration
 }
 
-// gifColours is the number of colours in an animation. More would only refine the edges of letters, and cost bytes.
-const gifColours = 48
-
 // gifTick is the unit of time of the GIF format.
 const gifTick = 10 * time.Millisecond
 
@@ -42,7 +39,7 @@ func GIF(w io.Writer, frames []Frame, on Palette) error {
 		pictures = append(pictures, picture)
 	}
 
-	images := quantize(gifColours, pictures...)
+	images := quantize(paletteSize-1, pictures...) // one colour is transparent
 	palette := slices.Concat(images[0].Palette, color.Palette{color.Transparent})
 	animation := gif.GIF{
 		Config: image.Config{ColorModel: palette, Width: images[0].Rect.Dx(), Height: images[0].Rect.Dy()},

@@ -86,7 +86,7 @@ func PNG(g *cell.Grid, on Palette, path string) error {
 	}
 
 	encoder := png.Encoder{CompressionLevel: png.BestCompression}
-	if err := encoder.Encode(f, quantize(pngColours, img)[0]); err != nil {
+	if err := encoder.Encode(f, quantize(paletteSize, img)[0]); err != nil {
 		f.Close()
 		return fmt.Errorf("write picture %s: %w", path, err)
 	}
@@ -94,8 +94,8 @@ func PNG(g *cell.Grid, on Palette, path string) error {
 	return f.Close()
 }
 
-// pngColours is the largest number of colours in the palette of a PNG file.
-const pngColours = 256
+// paletteSize is the largest number of colours in the palette of a PNG or GIF file.
+const paletteSize = 256
 
 // quantize returns the images with one palette of at most size colours. That takes a third of the bytes. The palette
 // contains the most frequent colours that are visibly different, so a single red character stays red and shades at the

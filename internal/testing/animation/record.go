@@ -21,7 +21,7 @@ const (
 	// drawPause is the time without output after which a screen is completely drawn.
 	drawPause = 10 * time.Millisecond
 	// motionFrame is the time for which a screen on the way to the result of a step is shown.
-	motionFrame = 250 * time.Millisecond
+	motionFrame = 300 * time.Millisecond
 )
 
 // record plays the steps and returns their frames. The durations come from the script, so the speed of the machine

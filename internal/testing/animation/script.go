@@ -42,7 +42,7 @@ var script = []step{
 	{keys: keyF5, label: "F5", caption: "Run it", until: []string{"Simulate it"}, hold: look},
 	{
 		keys: "s", label: "s", caption: "Simulate it: each service starts once the services that it needs are running",
-		until: []string{"●10/10"}, motion: 3 * time.Second, hold: look,
+		until: []string{"●10/10"}, motion: 2400 * time.Millisecond, hold: look,
 	},
 	{keys: keyRight, label: "→", caption: "Select the database", until: []string{"tomcat  ● started"}, hold: glance},
 	{keys: keyRight, label: "→", caption: "Select the database", until: []string{"mysql  ● started"}, hold: glance},
@@ -58,7 +58,7 @@ var script = []step{
 	},
 	{
 		keys: "s", label: "s", caption: "Start it again: the other services follow automatically",
-		until: []string{"●10/10"}, motion: 1500 * time.Millisecond, hold: look,
+		until: []string{"●10/10"}, motion: time.Second, hold: look,
 	},
 	{
 		keys: keyShiftF5, label: "Shift+F5", caption: "Return to the design",
@@ -69,6 +69,6 @@ var script = []step{
 	{keys: "redis" + keyEnter, label: "redis", caption: "Choose a cache", until: []string{"finds redis"}, hold: look},
 	{
 		keys: keyEnter, label: "Enter", caption: "The cache is connected. Next, F5 runs it all in containers, and 3 deploys it",
-		until: []string{"added redis", "redis  needed by tomcat", "△ weak point"}, hold: read + time.Second,
+		until: []string{"added redis", "redis  needed by tomcat", "If its machine"}, hold: read + time.Second,
 	},
 }
