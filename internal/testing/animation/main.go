@@ -1,7 +1,9 @@
 //go:build unix
 
-// Command animation records the animation of the README. It runs the workbench on a copy of a sample in a pseudo
-// terminal, presses the keys of a script, and writes the screens as a GIF file.
+// Command animation records the animation of the README.
+//
+// It runs the workbench on a copy of a sample in a pseudo terminal, presses the keys of a script, and writes the
+// screens as a GIF file.
 //
 //	animation PROGRAM SAMPLE FILE
 package main
