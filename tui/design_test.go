@@ -325,6 +325,13 @@ func TestEachBoxOfTheSamplesHasAFormAndADeclaration(t *testing.T) {
 	}
 }
 
+func TestAFormTellsApartVariablesWithOneName(t *testing.T) {
+	said, _ := speak(t, "lamp", "en", "topology.edit tomcat", "")
+	if !strings.Contains(said, "Tomcat.port  8080") || !strings.Contains(said, "GuestBook.port  8080") {
+		t.Error(said)
+	}
+}
+
 func TestTheMenuOfABoxHasStraightColumns(t *testing.T) {
 	p := designShop(t)
 	for y, line := range strings.Split(p.Screen(), "\n") {

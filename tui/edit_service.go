@@ -127,7 +127,15 @@ func findInComposeFile(dir, modelDir, service string) pane.Open {
 // addSettings gives the form a field for each setting.
 func (f *addForm) addSettings(settings []edit.Setting) {
 	for _, s := range settings {
-		f.fields = append(f.fields, settingField(s.Key))
+		field := settingField(s.Key)
+		isAmbiguous := slices.ContainsFunc(settings, func(other edit.Setting) bool {
+			return other.Key != s.Key && settingField(other.Key).Label == field.Label
+		})
+		if isAmbiguous { // a server and what runs on it export the same name
+			field.Label = i18n.Raw(string(s.Key))
+		}
+
+		f.fields = append(f.fields, field)
 		f.derived[string(s.Key)] = s.Value
 	}
 
