@@ -50,12 +50,18 @@ var loadFaces = sync.OnceValues(func() ([4]font.Face, error) {
 	return all, nil
 })
 
+// facesInUse guards the faces, which have buffers and are shared by parallel tests.
+var facesInUse sync.Mutex
+
 // Picture returns an image of a grid, as a terminal with these default colours shows it.
 func Picture(g *cell.Grid, on Palette) (*image.RGBA, error) {
 	faces, err := loadFaces()
 	if err != nil {
 		return nil, err
 	}
+
+	facesInUse.Lock()
+	defer facesInUse.Unlock()
 
 	w, h := g.Size()
 	img := image.NewRGBA(image.Rect(0, 0, w*CellW, h*CellH))
