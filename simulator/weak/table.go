@@ -23,7 +23,7 @@ func (r *Report) Table(width int, translate func(i18n.Text) string, wrap func(st
 	for _, l := range r.Losses {
 		sign := " "
 		if l.Weak() {
-			sign = "!"
+			sign = Sign
 		} else if l.Visitors == Unknown {
 			sign = "?"
 		}
@@ -49,3 +49,6 @@ func (r *Report) Table(width int, translate func(i18n.Text) string, wrap func(st
 
 	return rows
 }
+
+// Sign begins the row of a weak point in a table.
+const Sign = "!"

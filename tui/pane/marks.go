@@ -1,6 +1,9 @@
 package pane
 
-import "github.com/roboconf/workbench/internal/i18n"
+import (
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/tui/theme"
+)
 
 // Marks is a notice that maps the names of services to remarks about them. It replaces the previous Marks.
 type Marks map[string]Mark
@@ -11,4 +14,16 @@ type Mark struct {
 	Stale bool
 	// Text is shown below the diagram while the service is selected.
 	Text i18n.Text
+}
+
+// WeakMark marks a weak point. It differs from the signs of states and errors, because it is about what could happen.
+const WeakMark = "△"
+
+// WeakSign returns WeakMark in the characters of a theme.
+func WeakSign(t *theme.Theme) string {
+	if t.Glyphs().H == "-" {
+		return "&"
+	}
+
+	return WeakMark
 }

@@ -39,7 +39,7 @@ func (p *Pane) foldedGraph() diagram.Graph {
 
 		sign := diagram.Badge{Kind: diagram.Sign, Text: " "} // keeps the room, so that a new mark moves nothing
 		if _, isWeak := p.marks[n.ID]; isWeak {
-			sign.Text = weakSign
+			sign.Text = pane.WeakMark
 		}
 
 		n.Badges = append(n.Badges, sign)
@@ -140,11 +140,11 @@ func (pt *painter) drawBadge(box int, t diagram.Text) {
 	case t.Kind == diagram.Alert:
 		role = theme.Severe
 		pt.legend.missing = cmp.Or(pt.legend.missing, t.Text)
-	case t.Kind == diagram.Sign && t.Text != weakSign:
+	case t.Kind == diagram.Sign && t.Text != pane.WeakMark:
 		return
 	case t.Kind == diagram.Sign:
 		role = markRole(pt.p.marks[id])
-		t.Text = weakSignOf(pt.t)
+		t.Text = pane.WeakSign(pt.t)
 		pt.legend.hasWeakPoints = true
 	case box == pt.selectedBox:
 		role = theme.BorderFocused

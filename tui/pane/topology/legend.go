@@ -56,7 +56,7 @@ func (l *legend) entries(t *theme.Theme, lines *diagram.Charset) (list []pane.St
 	}
 
 	add(l.missing != "", l.missing, theme.Severe, "[[legend]]missing import")
-	add(l.hasWeakPoints, weakSignOf(t), theme.Hint, "[[legend]]weak point")
+	add(l.hasWeakPoints, pane.WeakSign(t), theme.Hint, "[[legend]]weak point")
 	add(l.hasGuesses, diagram.GuessMark, theme.Text, "[[legend]]guessed")
 	add(l.hasDashes, strings.Repeat(lines.Dashed[horizontal], 2), theme.Text, "[[legend]]optional")
 	add(l.replicas != "", l.replicas, theme.SynType, "[[legend]]replicas")

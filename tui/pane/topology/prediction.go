@@ -6,21 +6,8 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// weakSign marks a service that is a weak point. It differs from the signs of states and errors, because it is about
-// what could happen.
-const weakSign = "△"
-
 // minPredictionWidth is the width below which a shortened prediction says too little to be shown.
 const minPredictionWidth = 36
-
-// weakSignOf returns the mark of a weak point in the characters of a theme.
-func weakSignOf(t *theme.Theme) string {
-	if t.Glyphs().H == "-" {
-		return "&"
-	}
-
-	return weakSign
-}
 
 // markRole returns the colour of a weak point and its prediction. It is never that of a real problem.
 func markRole(m pane.Mark) theme.Role {
@@ -44,7 +31,7 @@ func (p *Pane) predictionText(t *theme.Theme) string {
 		return ""
 	}
 
-	return weakSignOf(t) + " " + t.Translate(mark.Text)
+	return pane.WeakSign(t) + " " + t.Translate(mark.Text)
 }
 
 // predictionLines returns the prediction about the selected service, wrapped for the rows that are kept for it. It

@@ -26,7 +26,7 @@ func (p *Pane) exportPicture() []pane.Intent {
 
 	title := cmp.Or(p.app.Descriptor.DisplayName, p.app.Descriptor.Name)
 	return []pane.Intent{pane.Ask{
-		Title: "Save the picture",
+		Title: "Save the diagram",
 		Hint:  "format from the extension: .svg .png .dot .mmd .txt",
 		Text:  "topology.svg",
 		Then: func(file string) []pane.Intent {

@@ -1,6 +1,8 @@
 package weakpoints
 
 import (
+	"strings"
+
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/simulator/weak"
@@ -8,6 +10,9 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 	"github.com/roboconf/workbench/tui/widget"
 )
+
+// headingHeight is the number of rows above the list.
+const headingHeight = 1
 
 // remark is a sentence below a row.
 type remark struct {
@@ -54,6 +59,11 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	}
 
 	w, h := g.Size()
+	heading := f.Theme.Translate("If this fails, users would see the following. These are predictions.")
+	g.Put(1, 0, cell.Cut(heading, w-2, f.Theme.Glyphs().Ellipsis), f.Theme.Style(theme.Hint))
+
+	h = max(h-headingHeight, 0)
+	g = g.Sub(cell.Rect{Y: headingHeight, W: w, H: h})
 	lines, first, end := p.buildLines(w-2, f.Theme)
 	top := min(first, max(0, end+1-h))
 	for y, l := range lines[top:min(len(lines), top+h)] {
@@ -78,9 +88,13 @@ func (p *Pane) buildLines(w int, t *theme.Theme) (lines []line, first, end int) 
 		isLoss := row < len(r.Losses)
 		begin := len(lines)
 		if isLoss && r.Losses[row].Severe() {
-			role = theme.Warning
+			role = theme.Strong
 		} else if !isLoss || !r.Losses[row].Weak() {
 			role = theme.Muted
+		}
+
+		if isLoss && r.Losses[row].Weak() {
+			texts[0] = pane.WeakSign(t) + strings.TrimPrefix(texts[0], weak.Sign)
 		}
 
 		for _, text := range texts {

@@ -69,7 +69,7 @@ func (p *Pane) Note() i18n.Text {
 	if p.state.Report == nil || p.state.Stale {
 		return ""
 	}
-	return p.state.Report.Place()
+	return i18n.Textf("if it ran %s", p.state.Report.Place())
 }
 
 // Update handles keys, the mouse and notifications from the root model.
@@ -107,8 +107,8 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.list.Move(pane.WheelRows(msg))
 
 	case tea.MouseClickMsg:
-		if msg.Y >= 0 && msg.Y < len(p.rowAt) {
-			p.list.Select(p.rowAt[msg.Y])
+		if y := msg.Y - headingHeight; y >= 0 && y < len(p.rowAt) {
+			p.list.Select(p.rowAt[y])
 		}
 	}
 
@@ -157,7 +157,7 @@ func (p *Pane) Actions() []pane.Action {
 		{ID: "weak.play", Key: "p", Title: "Play the fault", Off: play, Main: true, Do: intent(Play{l})},
 		{ID: "weak.page", Key: "P", Title: "Play it with another page", Off: play, Do: intent(PlayOnPage{l})},
 		{ID: "weak.place", Key: "e", Title: "Analyse another environment", Do: intent(NextDestination{})},
-		{ID: "weak.leave", Key: "esc", Title: "Go to the picture", Do: intent(pane.Focus{Pane: "topology"})},
+		{ID: "weak.leave", Key: "esc", Title: "Go to the diagram", Do: intent(pane.Focus{Pane: "topology"})},
 	}
 }
 
