@@ -3,8 +3,10 @@ package tui
 import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/explain"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -18,7 +20,7 @@ func (rc *runController) explainState(path string) {
 
 	rc.recordCommand("asked why", "why", rc.deploymentRef(), path)
 
-	page := overlay.NewPage(i18n.Textf("Why is %s so?", path), rc.explanationLines(path))
+	page := overlay.NewPage(i18n.Textf("Why is %s in this state?", path), rc.explanationLines(path))
 	failed := rc.findFailedRecipe(path)
 	if failed != "" {
 		page.OnEnter(newIntentAction("why.open", "", "open the recipe", "", pane.ShowCause{Path: failed}))
@@ -29,9 +31,25 @@ func (rc *runController) explainState(path string) {
 	// A simulation does not know why a real recipe fails or takes long.
 	s, _ := rc.currentView().Status(path)
 	isWaiting := failed == "" && !s.State.Transitive()
-	if !rc.currentView().Real || isWaiting {
+	hasFaults := len(rc.currentView().Faults) > 0 && rc.currentView().Past == nil
+
+	switch {
+	case rc.kind() == live.Deployment && hasFaults && (!pane.IsWorking(s) || len(s.UsesUnreachable) > 0):
+		rc.offerToEndFaults(page)
+	case !rc.currentView().Real || isWaiting:
 		rc.findRemedy(page, path)
 	}
+}
+
+// offerToEndFaults adds the injected faults to an explanation, with a key that ends them. The simulations that search
+// for a remedy do not know the faults of a deployment.
+func (rc *runController) offerToEndFaults(page *overlay.Page) {
+	lines := []overlay.Line{{}, {Text: "Injected faults that are still active", Heading: true}}
+	for _, f := range rc.currentView().Faults {
+		lines = append(lines, overlay.Line{Text: i18n.Raw(f.Text)})
+	}
+
+	page.Amend(lines, newIntentAction("why.cure", "d", "ends these faults", "", pane.Break{Fault: fault.Heal{}}))
 }
 
 // explanationLines returns the explanation: the state of the instance, what it waits for, and what to do.

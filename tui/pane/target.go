@@ -52,7 +52,7 @@ func (t Target) Actions(id string) []Action {
 	edit.Brief = briefs["outside"]
 	return []Action{
 		newAction("why", "w", "Explain its state", "", Explain{Path: t.Path}),
-		newAction("start", "s", "Start", explain.NotStartable(s.State), request(lifecycle.DeployedStarted)),
+		newAction("start", "s", "Start", whyCannotStart(s), request(lifecycle.DeployedStarted)),
 		newAction("stop", "t", "Stop", explain.NotStoppable(s.State, s.Machine), request(lifecycle.DeployedStopped)),
 		newAction("deploy", "d", "Deploy and start with children", "", Operate{Op: manager.DeployAndStart{Path: t.Path}}),
 		newAction("undeploy", "u", "Undeploy", explain.NotDeployed(s.State), undeploy),
@@ -69,6 +69,15 @@ func (t Target) Actions(id string) []Action {
 	}
 }
 
+// whyCannotStart returns the reason why an instance cannot be started, or "" if it can. The last known state of an
+// unreachable instance is no reason.
+func whyCannotStart(s manager.Status) i18n.Text {
+	if s.Unreachable != nil && s.State == lifecycle.DeployedStarted {
+		return "its machine does not answer; w explains why"
+	}
+	return explain.NotStartable(s.State)
+}
+
 // NoAddress is the reason why an application cannot be opened in the browser.
 const NoAddress i18n.Text = "the application has no published address"
 
@@ -79,7 +88,8 @@ func (t Target) briefTitles(s manager.Status) map[string]i18n.Text {
 		return nil
 	case !IsWorking(s):
 		return map[string]i18n.Text{
-			"why": "[[key]]why", "start": "[[key]]start", "log": "[[key]]logs", "outside": "[[key]]editor",
+			"why": "[[key]]why", "start": "[[key]]start", "log": "[[key]]logs", "break": "[[key]]faults",
+			"outside": "[[key]]editor",
 		}
 	case !t.View.Real:
 		return map[string]i18n.Text{"stop": "[[key]]stop", "restart": "[[key]]restart", "break": "[[key]]faults"}
@@ -87,7 +97,7 @@ func (t Target) briefTitles(s manager.Status) map[string]i18n.Text {
 
 	return map[string]i18n.Text{
 		"stop": "[[key]]stop", "restart": "[[key]]restart", "log": "[[key]]logs", "shell": "[[key]]exec",
-		"browse": "[[key]]browser", "outside": "[[key]]editor",
+		"browse": "[[key]]browser", "break": "[[key]]faults", "outside": "[[key]]editor",
 	}
 }
 
