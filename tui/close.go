@@ -3,9 +3,12 @@ package tui
 import (
 	"cmp"
 	"errors"
+	"slices"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/present"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/consent"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
@@ -37,13 +40,41 @@ func (rc *runController) askToCloseOrUndeploy() {
 
 	rc.dispatch(pane.Choose{
 		Title: i18n.Textf("Undeploy everything in %s?", where),
-		Lines: consent.Destruction(rc.run.View()),
+		Lines: rc.labDestruction(),
 		Options: []pane.Action{
 			newAction("end.stay", "n", "No", "", func() {}),
 			rc.labOption("end.down", "y", "Yes", func() { rc.removeLab(func() {}) }),
 			keep,
 		},
 	})
+}
+
+// labDestruction describes what undeploying the lab of this host removes, and what happens to its data.
+func (rc *runController) labDestruction() []i18n.Text {
+	v := rc.run.View()
+	lines := consent.Destruction(v)
+
+	keepsVolume := slices.ContainsFunc(v.Statuses, func(s manager.Status) bool { return v.Machines[s.Path].KeepsVolume })
+	if rc.labConfig.Containers && !keepsVolume && !v.Empty() {
+		lines = append(lines, "Data that exists only in these containers is lost.")
+	}
+
+	return lines
+}
+
+// farewell returns a line for each deployment that keeps running after the workbench has quit.
+func (rc *runController) farewell() (lines []i18n.Text) {
+	for _, l := range rc.deployedIn {
+		name := rc.snap.Result.App.Descriptor.Name
+		if l.Environment == "" {
+			dir := shellword.File(rc.ws.Project())
+			lines = append(lines, i18n.Textf("%s keeps running on this computer. To remove it: roboconf down %s", name, dir))
+		} else {
+			lines = append(lines, i18n.Textf("%s keeps running in %s.", name, l.Environment))
+		}
+	}
+
+	return lines
 }
 
 // labOption returns an option of a dialog that has no effect once the open lab has ended.
@@ -97,7 +128,7 @@ func (rc *runController) confirmLeave(then func()) {
 
 	if !rc.inEnvironment() {
 		down := rc.labOption("leave.down", "t", "Undeploy it", func() { rc.removeLab(then) })
-		c.Lines = consent.Losses(rc.run.View(), "")
+		c.Lines = append([]i18n.Text{"If you undeploy it:"}, rc.labDestruction()...)
 		c.Options = []pane.Action{stay, down, keep}
 	}
 

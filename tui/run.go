@@ -3,6 +3,7 @@ package tui
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -151,6 +152,10 @@ func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 	_, err := program.Run()
 	scr.Leave()
 	saveErr := m.sessions.finalSave()
+
+	for _, line := range m.runs.farewell() {
+		fmt.Fprintln(out, m.theme.Translate(line))
+	}
 
 	switch {
 	case errors.Is(err, tea.ErrProgramPanic):

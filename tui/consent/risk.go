@@ -151,7 +151,7 @@ func Destruction(v *live.View) []i18n.Text {
 		return append(lines, i18n.Textf("The volumes of %s stay, and cost until v removes them.", api.Few(keep)))
 	}
 
-	return append(lines, i18n.Textf("The volumes of %s stay, until v in Promote removes them.", api.Few(keep)))
+	return append(lines, i18n.Textf("The volumes of %s stay, until v in Deploy removes them.", api.Few(keep)))
 }
 
 // Losses lists what would be lost by removing an instance, or the whole lab if path is "". It lists machines, or
