@@ -30,7 +30,8 @@ func (rc *runController) environmentActions() []pane.Action {
 	return []pane.Action{newAction(promote.AddID, "", title, off, rc.chooseDestinationKind)}
 }
 
-// chooseDestinationKind lists the kinds of destinations. The container engine comes first, because it needs no account.
+// chooseDestinationKind lists the kinds of environments. The container engine and a server come first, because they
+// need no account.
 func (rc *runController) chooseDestinationKind() {
 	if rc.cfg.Reopen != nil {
 		rc.dispatch(reopen{})
@@ -42,23 +43,26 @@ func (rc *runController) chooseDestinationKind() {
 		return
 	}
 
-	list := pane.Pick{Title: "Add an environment"}
+	var engine, server, others []pane.Option
 	for _, k := range setup.Kinds() {
 		o := pane.Option{Title: k.Title, Do: func() []pane.Intent {
 			rc.openDestinationForm(k)
 			return nil
 		}}
 
-		at := len(list.Options)
-		if k.Name == "docker" {
-			o.Title = "Docker or Podman: a container engine"
-			at = 0
+		switch k.Name {
+		case "docker":
+			o.Title = "Docker or Podman: a container engine, such as the one on this computer"
+			engine = append(engine, o)
+		case "ssh":
+			o.Title = "Your own server, or several hosts, over SSH"
+			server = append(server, o)
+		default:
+			others = append(others, o)
 		}
-
-		list.Options = slices.Insert(list.Options, at, o)
 	}
 
-	rc.dispatch(list)
+	rc.dispatch(pane.Pick{Title: "Add an environment", Options: slices.Concat(engine, server, others)})
 }
 
 // plainKindMenu returns the menu of kinds for the plain mode. Scripts rely on its letters and its order.

@@ -73,6 +73,8 @@ func (m *Model) nextSteps() []hint {
 		return []hint{{"problems.next", "[[key]]show the problem"}}
 	case run.past.showsPast():
 		return []hint{{"app.back", "[[key]]return to the present"}}
+	case m.layout.focus == "promote" && !m.deployPane.HasEnvironment():
+		return []hint{{"promote.add", "[[key]]add a server or a cloud"}}
 	case m.layout.lens == Promote && run.kind() == live.Deployment:
 		return []hint{{"list.run", "[[key]]show states and logs"}}
 	case m.layout.lens == Promote:
@@ -110,7 +112,7 @@ func (m *Model) guideKeys() []pane.Action {
 
 	focus := m.panes[m.layout.focus]
 	available := append(m.globalActions(), m.listActions()...)
-	if m.layout.focus == "topology" && !acceptsText(focus) {
+	if !acceptsText(focus) {
 		available = append(available, m.prefs.withKeys(focus.Actions())...)
 	}
 

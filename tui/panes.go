@@ -42,12 +42,12 @@ func (m *Model) renewPanes() {
 		commandsPane = commands.New()
 	}
 
-	promotePane := promote.New().WithSetup(m.cfg.Setup != nil)
+	m.deployPane = promote.New().WithSetup(m.cfg.Setup != nil)
 	m.panes = map[string]pane.Pane{}
 	for _, p := range []pane.Pane{
 		files.New(), editorPane, m.diagram, m.tree, inspector.New(),
 		problemsPane, timeline.New(), rules.New(), logs.New(),
-		promotePane, commandsPane, &weakpoints.Pane{},
+		m.deployPane, commandsPane, &weakpoints.Pane{},
 	} {
 		m.panes[p.ID()] = p
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/instances"
+	"github.com/roboconf/workbench/tui/pane/promote"
 	"github.com/roboconf/workbench/tui/pane/topology"
 	"github.com/roboconf/workbench/tui/theme"
 )
@@ -94,10 +95,11 @@ type shared struct {
 	theme     *theme.Theme
 	cmds      []tea.Cmd // commands for the event loop to run
 
-	panes   map[string]pane.Pane
-	editor  editorPane
-	diagram *topology.Pane
-	tree    *instances.Pane
+	panes      map[string]pane.Pane
+	editor     editorPane
+	diagram    *topology.Pane
+	tree       *instances.Pane
+	deployPane *promote.Pane
 
 	layout      layoutParams
 	grid        *cell.Grid

@@ -82,7 +82,7 @@ func (p *Pane) environmentActions() []pane.Action {
 	}
 
 	name := dest.Environment
-	none := !slices.ContainsFunc(p.destinations, func(d live.Destination) bool { return d.Environment != "" })
+	none := !p.HasEnvironment()
 	return []pane.Action{
 		{ID: "promote.add", Key: "a", Title: addTitle, Off: off, Do: emit(pane.Act{ID: AddID}), Main: none},
 		{ID: "promote.edit", Key: "e", Title: "Edit its files", Off: other, Do: emit(Edit(name))},
@@ -103,4 +103,9 @@ func (p *Pane) drawAddHelp(g *cell.Grid, t *theme.Theme) {
 	y := drawParagraph(g, t, 1, 1, text, theme.Text)
 	y = drawParagraph(g, t, 1, y, "You see the price and the plan before anything is created.", theme.Text)
 	drawParagraph(g, t, 1, y, "Press Enter to choose where.", theme.Link)
+}
+
+// HasEnvironment reports whether the list contains an environment, and not only the labs of this host.
+func (p *Pane) HasEnvironment() bool {
+	return slices.ContainsFunc(p.destinations, func(d live.Destination) bool { return d.Environment != "" })
 }
