@@ -83,7 +83,7 @@ func TestAddAnEnvironmentIsFound(t *testing.T) {
 	p, _ := withCloud(t, 80, 24, diag.English)
 	for _, word := range []string{"environment", "cloud", "push", "hosts"} {
 		p.command("", word)
-		p.See("Hosts with SSH", "Docker Swarm")
+		p.See("over SSH", "Docker Swarm")
 		p.Type("cont")
 		p.See("a container engine")
 		p.Miss("OpenStack")

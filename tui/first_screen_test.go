@@ -3,6 +3,7 @@ package tui_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/testing/golden"
@@ -162,4 +163,35 @@ func TestTourReturnsToTheProject(t *testing.T) {
 	p.Keys("ctrl+k", "0")
 	p.Miss("tomcat", "^N tour")
 	p.See("F5 simulate or run")
+}
+
+// In a lab, the explanation of an outage names the fault that the user has injected, and one key ends it.
+func TestWhyOffersToEndAnInjectedFault(t *testing.T) {
+	p := sitInLab(t, 80, 24)
+	p.Keys("ctrl+k", "1", "f5", "l")
+	p.choose("/back/mysql")
+	p.Keys("!", "k")
+	p.lab.Advance(time.Minute)
+	p.hear()
+
+	p.Keys("s")
+	p.See("its machine does not answer")
+
+	p.Keys("w")
+	p.See("Injected faults that are still active", "crash /back", "d ends these faults")
+
+	p.Keys("d")
+	p.hear()
+	p.Miss("1 fault")
+}
+
+// Esc returns from the logs of a service to the diagram, and says nothing if there is nothing to close.
+func TestEscapeReturnsToTheDiagram(t *testing.T) {
+	p := sitInLab(t, 80, 24)
+	p.Keys("ctrl+k", "1", "f5", "l", "tab", "o")
+	p.See("Logs of")
+
+	p.Keys("esc", "esc")
+	p.See("t stop", "q quit")
+	p.Miss("everything is shown")
 }

@@ -211,7 +211,7 @@ func (a layoutParams) bottomHeight(border string, usual int, area cell.Rect) int
 		return 1 // only the tabs, because the diagram needs every row
 	case a.bottomIsEmpty:
 		usual = emptyPaneHeight
-	case a.lens == Run && inSmallDiagram:
+	case inSmallDiagram && a.lens != Promote:
 		usual = max(emptyPaneHeight, min(usual, area.H-minDiagramHeight))
 	case a.focus == "logs", a.inLesson && a.focus == "weak":
 		usual = max(usual, area.H*2/3)
@@ -301,8 +301,13 @@ func designSlots(a layoutParams, area cell.Rect, class sizeClass) []slot {
 
 // runSlots returns the slots of the Run lens.
 func runSlots(a layoutParams, area cell.Rect, class sizeClass) []slot {
-	top, bottom := splitRows(area, a.bottomHeight("happened", clamp(area.H*3/10, 5, 24), area))
-	left, right := splitColumns(top, a.adjustedSize("instances", clamp(area.W*2/5, 38, 70), 20, area.W-20))
+	eventsHeight, listWidth := area.H*3/10, area.W*2/5
+	if a.designPane == "topology" && !a.inLesson { // the user follows the run in the diagram
+		eventsHeight, listWidth = area.H/5, area.W*3/10
+	}
+
+	top, bottom := splitRows(area, a.bottomHeight("happened", clamp(eventsHeight, 5, 24), area))
+	left, right := splitColumns(top, a.adjustedSize("instances", clamp(listWidth, 38, 70), 20, area.W-20))
 	happened := slot{
 		name:  "happened",
 		area:  bottom,

@@ -50,7 +50,7 @@ func (p *driver) goesBack() {
 	p.Keys("ctrl+k", "n")
 	p.See("missing: it cannot")
 	p.Keys("w")
-	p.See("Why is /app1/tomcat/guestbook so?", "/back/mysql could provide MySQL")
+	p.See("Why is /app1/tomcat/guestbook in this state?", "/back/mysql could provide MySQL")
 	p.Keys("esc")
 
 	frame := p.Screen()

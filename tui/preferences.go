@@ -337,7 +337,7 @@ func (pf *preferences) isMotionReduced() bool { return pf.cfg.Preferences["motio
 
 func (pf *preferences) motionTitle() i18n.Text {
 	if pf.isMotionReduced() {
-		return "Animate messages on the picture"
+		return "Animate messages in the diagram"
 	}
 	return "Less motion: messages highlight their connection"
 }

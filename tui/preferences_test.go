@@ -70,7 +70,7 @@ func TestOtherKeys(t *testing.T) {
 		d.Keys("ctrl+k", "i", "w")
 		d.See("Explain its state is on y by your settings")
 		d.Keys("y")
-		d.See("Why is /front so?")
+		d.See("Why is /front in this state?")
 		d.Keys("esc", "f1")
 		d.See("y  ")
 		d.Keys("esc", "ctrl+p")

@@ -71,7 +71,7 @@ func (p *driver) opensTheTrace(file string) {
 func (p *driver) looksAround() {
 	p.choose("/app1/tomcat/guestbook")
 	p.Keys("w")
-	p.See("Why is /app1/tomcat/guestbook so?", "MySQL", "Start /back/mysql")
+	p.See("Why is /app1/tomcat/guestbook in this state?", "MySQL", "Start /back/mysql")
 	p.Keys("esc")
 	p.Keys("ctrl+k", "l", "/", "ctrl+u")
 	p.Type("back/mysql state:started")

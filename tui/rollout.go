@@ -153,9 +153,9 @@ func (m *Model) drawRolloutKeys(y int) int {
 
 	left := m.drawKeys(y, keys, t.Style(theme.Link), t.Style(theme.Text))
 	if r := m.runs.currentView().Rollout; r.NoReturn != "" || r.Returning {
-		note := t.Translate("no way back")
+		note := t.Translate("no rollback")
 		if r.Returning {
-			note = t.Translate("this is the way back")
+			note = t.Translate("this is the rollback")
 		}
 		left -= cell.Width(note) + 2
 		m.grid.Put(left, y, note, t.Style(theme.Warning))

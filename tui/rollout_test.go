@@ -161,7 +161,7 @@ func TestUnavailableRolloutKeys(t *testing.T) {
 	}
 
 	p.hear()
-	p.See("no way back  ^K P pause")
+	p.See("no rollback  ^K P pause")
 
 	for key, reason := range map[string]string{
 		"X": "past the point of no return: /db/schema ran", "N": "not at a gate", "G": "not paused",

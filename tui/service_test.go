@@ -33,7 +33,7 @@ func TestKeysOfAService(t *testing.T) {
 	}
 	p.lab.Log.Add(live.Line{Path: "/app2/tomcat", Text: "SEVERE: no"})
 	p.hear()
-	p.See("shop.example.org", "●10/10", "tomcat 2/2 !1", "Logs !1", "S restart  o logs  x exec  b browser  E editor")
+	p.See("shop.example.org", "●10/10", "tomcat 2/2 !1", "Logs !1", "S restart  o logs  x exec  b browser  ! faults")
 	p.Keys("b", "E")
 	if !slices.Equal(p.visits, []string{address}) || len(p.Executed) != 1 ||
 		!strings.Contains(p.Executed[0], " +") || !strings.HasSuffix(p.Executed[0], "main.instances") {

@@ -106,7 +106,7 @@ func (m *Model) idleStatus() i18n.Text {
 	var parts []i18n.Text
 	if s, ok := m.panes[m.layout.focus].(pane.StateProvider); ok {
 		parts = append(parts, s.State())
-	} else {
+	} else if m.layout.focus != "promote" { // the selection means nothing there
 		parts = append(parts, i18n.Raw(cmp.Or(m.selection.Instance, m.selection.Type)))
 	}
 
@@ -174,7 +174,7 @@ func (m *Model) globalHints() []hint {
 	switch {
 	case m.showsGuide():
 		// The guide names the key that starts or changes a run.
-	case m.runs.run == nil, m.runs.offersChoiceOnStart():
+	case m.runs.run == nil, m.runs.offersChoiceOnStart(), m.runs.canMoveOnFromSimulation():
 		hints = append(hints, hint{"run.start", "run"})
 	default:
 		hints = append(hints, hint{"run.start", "apply"})

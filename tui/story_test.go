@@ -167,10 +167,10 @@ func (p *driver) stopsTheDatabase() {
 
 	p.choose("/app1/tomcat/guestbook")
 	p.Keys("w")
-	p.See("Why is /app1/tomcat/guestbook so?", "MySQL", "/back/mysql")
+	p.See("Why is /app1/tomcat/guestbook in this state?", "MySQL", "/back/mysql")
 	p.frame("7-why")
 	p.Keys("esc")
-	p.Miss("Why is /app1/tomcat/guestbook so?")
+	p.Miss("Why is /app1/tomcat/guestbook in this state?")
 	p.onTheTimeline("/app1/tomcat/guestbook state:stopping", "MySQL")
 }
 

@@ -163,7 +163,7 @@ func (m *Model) runSummary(v *live.View, paceWidth int) string {
 	}
 
 	if m.runs.kind() == live.Simulation {
-		run += " " + pane.FormatClock(v.Now)
+		run += " " + t.Translate(i18n.Textf("%s", pane.FormatClock(v.Now))) // French has a decimal comma
 	}
 
 	if v.Silent {

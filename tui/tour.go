@@ -66,7 +66,7 @@ var tourSteps = []tourStep{
 		func(lc *lessonController) bool { return lc.layout.focus == weakpoints.ID },
 	},
 	{
-		"That is the tour. F5 also runs an application in containers, and ^K 3 deploys it to a server. F1 lists the keys.",
+		"That is the tour. In a sample or your own project, F5 also runs containers, and ^K 3 deploys to a server. F1 lists the keys.",
 		func(*lessonController) bool { return true },
 	},
 }
@@ -167,15 +167,19 @@ func (lc *lessonController) nextTourStep() {
 	lc.tour.done = false
 }
 
-// endTour ends the tour, stores that it should not be offered again, and returns to the user's application.
+// endTour ends the tour, stores that it should not be offered again, and returns to where it began. The
+// application of the tour is in a temporary folder, so the user should not continue there.
 func (lc *lessonController) endTour() {
 	origin := lc.tour.origin
 	lc.tour = nil
 	lc.markTourTaken()
 
-	if origin != "" && origin != lc.ws.Dir() {
-		lc.apps.whenReadyToClose(func() { lc.apps.openFolder(origin) })
+	if origin == "" {
+		lc.dispatch(pane.Act{ID: "app.welcome"})
+		return
 	}
+
+	lc.apps.whenReadyToClose(func() { lc.apps.openFolder(origin) })
 }
 
 // markTourTaken stores that the user has taken the tour, unless that is already stored.

@@ -71,7 +71,7 @@ func TestTour(t *testing.T) {
 				t.Errorf("remembered %d times", taken)
 			}
 
-			p.command(">", "open a sample")
+			p.See("Samples")
 			p.Miss("New here?")
 		})
 	}

@@ -2,6 +2,7 @@ package tui
 
 import (
 	"maps"
+	"slices"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
@@ -165,6 +166,11 @@ func (m *Model) handleKey(msg tea.KeyPressMsg) {
 	}
 
 	focus := m.panes[m.layout.focus]
+	if key == "esc" && isDisabled(focus, key) {
+		m.handleEscape()
+		return
+	}
+
 	if m.prefs.runBoundAction(focus, msg) {
 		return
 	}
@@ -195,6 +201,18 @@ func (m *Model) handleKey(msg tea.KeyPressMsg) {
 	if key == "ctrl+c" && len(intents) == 0 {
 		m.dispatch(pane.ShowStatus{Text: "^Q quits"})
 	}
+}
+
+// isDisabled reports whether a pane has an action for a key, and that action is disabled. A pane that takes text
+// handles all keys itself.
+func isDisabled(p pane.Pane, key string) bool {
+	if acceptsText(p) {
+		return false
+	}
+
+	actions := p.Actions()
+	at := slices.IndexFunc(actions, func(a pane.Action) bool { return a.Key == key })
+	return at >= 0 && actions[at].Off != ""
 }
 
 // topOverlay returns the overlay that receives the keys, or nil if none is open.
@@ -239,21 +257,13 @@ func (m *Model) handleEscape() {
 	switch {
 	case m.runs.past.showsPast():
 		m.runs.goToMoment(-1)
-	case m.layout.zoomed && m.layout.focus == weakpoints.ID && m.layout.designPane == "topology":
-		m.returnToMainPane()
 	case m.layout.zoomed:
 		m.layout.zoomed = false
 	case explorerIsTemporary && explorerIsVisible:
 		m.hideExplorer()
 	case m.layout.focus != "editor" && m.layout.designPane == "topology" && !m.layout.inLesson:
-		m.returnToMainPane()
+		m.focusPane(m.layout.mainPane(m.layout.lens))
 	}
-}
-
-// returnToMainPane focuses the main pane of the lens. The weak points, which are long, give up their room.
-func (m *Model) returnToMainPane() {
-	maps.DeleteFunc(m.layout.shown, func(_, id string) bool { return id == weakpoints.ID })
-	m.focusPane(m.layout.mainPane(m.layout.lens))
 }
 
 func (m *Model) explorerHasFocus() bool {
@@ -275,6 +285,9 @@ func (m *Model) focusPane(id string) {
 
 	if m.layout.zoomed && m.layout.focus != id {
 		m.layout.zoomed = false
+
+		// The weak points needed the whole screen. A few of their rows below the panes would look like an outage.
+		maps.DeleteFunc(m.layout.shown, func(_, shown string) bool { return shown == weakpoints.ID })
 	}
 
 	leavesExplorer := m.explorerHasFocus() && id != "files" && id != "instances"

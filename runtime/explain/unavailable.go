@@ -47,7 +47,7 @@ func NotForRollout(r manager.RolloutStatus, op manager.Op) i18n.Text {
 	case op == manager.AbortRollout{} && r.NoReturn != "":
 		return i18n.Textf("past the point of no return: %s", r.NoReturnText)
 	case op == manager.AbortRollout{} && r.Returning:
-		return "this is the way back"
+		return "this is the rollback"
 	}
 
 	return ""

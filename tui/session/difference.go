@@ -128,7 +128,7 @@ func (s *Session) rollBackIfAborted() {
 
 	p := s.makePlan(plan.Want{App: previous, Back: true, Restart: true})
 	if p.Conflict != nil {
-		s.accepted = acceptedPlan{want: s.app, err: i18n.Errorf("no way back: %s", p.Conflict.Headline())}
+		s.accepted = acceptedPlan{want: s.app, err: i18n.Errorf("no rollback: %s", p.Conflict.Headline())}
 		return
 	}
 

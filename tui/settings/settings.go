@@ -49,7 +49,7 @@ var All = []Setting{
 		{"ascii", "no colours, only ASCII characters"},
 	}, "colour theme"},
 	{"motion", []Value{
-		{"all", "messages move on the picture"},
+		{"all", "messages move in the diagram"},
 		{"less", "messages highlight their connection, nothing moves"},
 	}, "animations"},
 	{"mouse", []Value{

@@ -128,7 +128,7 @@ func (p *Pane) Actions() []pane.Action {
 			ID:    "logs.drop-filter",
 			Key:   "esc",
 			Title: "Show everything",
-			Do:    p.clearFilter,
+			Do:    p.showEverything,
 		})
 	}
 
@@ -228,6 +228,17 @@ func (p *Pane) clearFilter() []pane.Intent {
 	p.filter = present.LogFilter{}
 	p.refilter()
 	return []pane.Intent{pane.KeyHandled{}}
+}
+
+// showEverything removes the filter. Without a typed filter, the user came from a service, and returns there.
+func (p *Pane) showEverything() []pane.Intent {
+	cameFromService := p.filter.Text == ""
+	intents := p.clearFilter()
+	if cameFromService {
+		return []pane.Intent{pane.Act{ID: "app.back"}}
+	}
+
+	return intents
 }
 
 // Draw draws the lines, and the filter while it is edited.
