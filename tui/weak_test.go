@@ -32,7 +32,7 @@ func TestWeakPointIsFixedByOneKey(t *testing.T) {
 	p.Keys("esc")
 	p.ClickOn("worker")
 	p.Keys("f4")
-	p.See("If it crashed: ", "F: restart worker when")
+	p.See("If it crashed, it would stay down", "F: restart")
 	p.Keys("F")
 	if !strings.Contains(p.read("graph/Worker/recipe.properties"), "restart = on-failure") {
 		t.Error(p.Screen())

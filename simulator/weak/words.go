@@ -74,9 +74,12 @@ func markIfGuessed(text i18n.Text, isGuess bool) i18n.Text {
 }
 
 // Effect returns the Words of a loss, with a question mark if they depend on a guess about calls.
-func (l Loss) Effect() i18n.Text {
+func (l Loss) Effect() i18n.Text { return markIfGuessed(l.Words(), l.isEffectGuessed()) }
+
+// isEffectGuessed reports whether the outcome depends on a guess about which services call each other.
+func (l Loss) isEffectGuessed() bool {
 	ofCalls := func(g Guess) bool { return g == GuessNeeded || g == GuessUnneeded || g == GuessHost }
-	return markIfGuessed(l.Words(), slices.ContainsFunc(l.Guesses, ofCalls))
+	return slices.ContainsFunc(l.Guesses, ofCalls)
 }
 
 // DataWords describes the worst that happens to data, or returns "" if the loss affects none.

@@ -59,7 +59,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	}
 
 	w, h := g.Size()
-	heading := f.Theme.Translate("If this fails, users would see the following. These are predictions.")
+	heading := f.Theme.Translate("If this fails, users would see the following. (?) marks a guess.")
 	g.Put(1, 0, cell.Cut(heading, w-2, f.Theme.Glyphs().Ellipsis), f.Theme.Style(theme.Hint))
 
 	h = max(h-headingHeight, 0)

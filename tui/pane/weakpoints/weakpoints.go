@@ -228,15 +228,8 @@ func (s State) Marks() pane.Marks {
 // markText returns the sentence that explains the mark of a service.
 func (s State) markText(service string) i18n.Text {
 	l, fix, _ := s.Of(service)
-	effect := l.Effect()
-	if l.Loses(weak.Lost) || (l.Loses(weak.SinceSave) && fix == nil) {
-		effect = l.DataWords()
-	}
-
-	text := i18n.Textf("If it crashed: %s", effect)
-	if l.Kind == weak.Machine {
-		text = i18n.Textf("If its machine were lost: %s", effect)
-	}
+	aboutData := l.Loses(weak.Lost) || (l.Loses(weak.SinceSave) && fix == nil)
+	text := l.Prediction(aboutData)
 
 	if fix == nil && l.Visitors == weak.Unknown {
 		return i18n.Textf("%s. m: connect its callers", text)
