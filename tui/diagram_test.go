@@ -2,6 +2,7 @@ package tui_test
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -56,38 +57,55 @@ var twentyFiveServices = []design{
 }
 
 // sitAtThree starts the program with a balancer, a web service and a database.
-func sitAtThree(t testing.TB, w, h int) *driver {
+func sitAtThree(t *testing.T, w, h int) *driver {
 	t.Helper()
-	return sit(t, "lamp", w, h)
+	return openWithDefaults(t, lamp(t), [2]int{w, h}, nil)
 }
 
 // sitAtEight starts the program with a gateway, two APIs, two workers, a queue, a cache and a database.
-func sitAtEight(t testing.TB, w, h int) *driver {
+func sitAtEight(t *testing.T, w, h int) *driver {
 	t.Helper()
 	return sitAtDesign(t, w, h, eightServices)
 }
 
 // sitAtTwentyFive starts the program with a shop of 25 services in five tiers.
-func sitAtTwentyFive(t testing.TB, w, h int) *driver {
+func sitAtTwentyFive(t *testing.T, w, h int) *driver {
 	t.Helper()
 	return sitAtDesign(t, w, h, twentyFiveServices)
 }
 
 // sitAtDesign starts the program with services that each have machines of their own.
-func sitAtDesign(t testing.TB, w, h int, all []design) *driver {
+func sitAtDesign(t *testing.T, w, h int, all []design) *driver {
 	t.Helper()
+
+	dir := filepath.Join(t.TempDir(), "shop")
+	write := func(name, text string) {
+		file := filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(file), 0o777); err != nil {
+			t.Fatal(err)
+		}
+
+		if err := os.WriteFile(file, []byte(text), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
 
 	graph := "VM {\n\tinstaller: target;\n\tchildren: program;\n}\n\nfacet program {\n}\n"
 	instances := ""
 	for _, s := range all {
-		graph += fmt.Sprintf("\n%s {\n\tinstaller: logger;\n\tfacets: program;\n", s.component)
+		graph += fmt.Sprintf("\n%s {\n\tinstaller: script;\n\tfacets: program;\n", s.component)
+		command := "serve"
 		if s.port != 0 {
+			command += ` "$ip:$port"`
 			graph += fmt.Sprintf("\texports: ip, port = %d;\n", s.port)
 		}
 
 		for need := range strings.FieldsSeq(s.needs) {
 			graph += fmt.Sprintf("\timports: %s.*;\n", need)
+			command += fmt.Sprintf(` "$%s_0_ip:$%[1]s_0_port"`, need)
 		}
+
+		write("graph/"+s.component+"/recipe.properties", "run = "+command+"\n")
 
 		count := ""
 		if s.replicas > 1 {
@@ -99,11 +117,14 @@ func sitAtDesign(t testing.TB, w, h int, all []design) *driver {
 			strings.ToLower(s.component), count, s.component)
 	}
 
-	p := sit(t, "hello", w, h)
-	p.write(mainGraph, graph)
-	p.write("instances/model.instances", instances)
+	write(mainGraph, graph)
+	write("graph/VM/target.properties", "id = shop\nname = Containers\nhandler = docker\n")
+	write("instances/model.instances", instances)
+	write("descriptor/application.properties",
+		"name = Shop\nversion = 1.0\ndsl-id = roboconf-1.0\n"+
+			"graph-entry-point = main.graph\ninstance-entry-point = model.instances\n")
 
-	return sitAt(t, p.dir, w, h)
+	return openWithDefaults(t, dir, [2]int{w, h}, nil)
 }
 
 // paint writes the screen in the dark and in the light theme, if pictures were requested.
@@ -125,7 +146,7 @@ func (p *driver) paint(name string) {
 
 // The diagram shows every service, or says how many are off screen.
 func TestTheDiagramAccountsForEveryService(t *testing.T) {
-	for count, sitAt := range map[int]func(testing.TB, int, int) *driver{
+	for count, sitAt := range map[int]func(*testing.T, int, int) *driver{
 		3: sitAtThree, 8: sitAtEight, 25: sitAtTwentyFive,
 	} {
 		p := sitAt(t, 80, 24)
@@ -142,13 +163,13 @@ func TestTheDiagramAccountsForEveryService(t *testing.T) {
 			}
 		}
 
-		p.Keys("ctrl+k", "t")
 		check("design")
 
 		p.Keys("f5")
 		p.WaitRest()
-		p.Keys("ctrl+k", "t", "shift+tab", "!", "k")
+		p.Keys("shift+tab", "!", "k")
 		p.Wait("the machine is missed", func(screen string) bool { return strings.Contains(screen, "⊘ unreachable") })
+		p.See("◉ degraded")
 		check("failure")
 	}
 }

@@ -84,6 +84,17 @@ func (pt *painter) drawNotes() {
 	}
 }
 
+// boxStyle returns the appearance of a state in a box or in the legend. These have no room for a reason, so a replica
+// that uses an unreachable service gets a word of its own.
+func boxStyle(t *theme.Theme, s manager.Status) pane.StateStyle {
+	style := pane.InstanceStyle(t, s)
+	if style.Glyph == t.Glyphs().Unsure && !s.Unknown {
+		style.Word = t.Translate("[[state]]degraded")
+	}
+
+	return style
+}
+
 // drawCardLine draws the role or the status of a service. While the service runs, its state takes the place of the
 // status. In a box without a line for the status, any state but a healthy one takes the place of the role.
 func (pt *painter) drawCardLine(box *diagram.Box, t diagram.Text) {
@@ -107,7 +118,7 @@ func (pt *painter) drawCardLine(box *diagram.Box, t diagram.Text) {
 		room = pt.p.w + pt.p.scroll.X - t.X
 	}
 
-	style := pane.InstanceStyle(pt.t, *groups[0].first)
+	style := boxStyle(pt.t, *groups[0].first)
 	text := style.Word
 	if len(states) > 1 {
 		if counted := fmt.Sprintf("%d/%d %s", groups[0].count, len(states), text); cell.Width(counted) <= room {
@@ -128,7 +139,7 @@ func (pt *painter) drawBadge(box int, t diagram.Text) {
 		for k := range len(t.Text) {
 			style := pane.StateStyle{Glyph: "+", Role: theme.Muted} // exists in the files, not in the run
 			if k < len(shown) {
-				style = pane.InstanceStyle(pt.t, shown[k])
+				style = boxStyle(pt.t, shown[k])
 			} else {
 				style.Word = pt.t.Translate("not applied yet")
 			}
