@@ -261,27 +261,35 @@ func (w *Wire) Trace(from, to End) []Point { return walkBack(w.predecessors(from
 
 // predecessors walks along the wire from a cell, and returns the predecessor of each cell that it reaches.
 func (w *Wire) predecessors(from Point) map[Point]Point {
-	next := map[Point][]Point{}
-	join := func(a, b Point) {
-		next[a] = append(next[a], b)
-		next[b] = append(next[b], a)
-	}
-
+	size := 1
 	for _, l := range w.Lines {
-		for x := l.X1; x < l.X2; x++ {
-			join(Point{x, l.Y1}, Point{x + 1, l.Y1})
+		size += l.X2 - l.X1 + l.Y2 - l.Y1
+	}
+
+	arms := make(map[Point]Arms, size)
+	for _, l := range w.Lines {
+		for x := l.X1; x <= l.X2 && l.X1 < l.X2; x++ {
+			arms[Point{x, l.Y1}] |= armsAt(x, l.X1, l.X2, ArmW, ArmE)
 		}
 
-		for y := l.Y1; y < l.Y2; y++ {
-			join(Point{l.X1, y}, Point{l.X1, y + 1})
+		for y := l.Y1; y <= l.Y2 && l.Y1 < l.Y2; y++ {
+			arms[Point{l.X1, y}] |= armsAt(y, l.Y1, l.Y2, ArmN, ArmS)
 		}
 	}
 
-	before := map[Point]Point{from: from}
-	for todo := []Point{from}; len(todo) > 0; todo = todo[1:] {
-		for _, p := range next[todo[0]] {
+	before := make(map[Point]Point, size)
+	before[from] = from
+
+	for todo := append(make([]Point, 0, size), from); len(todo) > 0; todo = todo[1:] {
+		at := todo[0]
+		here := arms[at]
+		for side, p := range [...]Point{{at.X, at.Y - 1}, {at.X + 1, at.Y}, {at.X, at.Y + 1}, {at.X - 1, at.Y}} {
+			if here&(1<<side) == 0 {
+				continue
+			}
+
 			if _, seen := before[p]; !seen {
-				before[p] = todo[0]
+				before[p] = at
 				todo = append(todo, p)
 			}
 		}

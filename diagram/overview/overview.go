@@ -32,6 +32,10 @@ func Layout(g diagram.Graph, w, h int) *diagram.Picture {
 		}
 
 		for _, s.flow = range s.flows(w, h) {
+			if !s.mayFit(graphs[s.flow], w, h) {
+				continue
+			}
+
 			if p := layoutLoosely(graphs[s.flow], s, w, h); p != nil {
 				return p
 			}
@@ -39,6 +43,27 @@ func Layout(g diagram.Graph, w, h int) *diagram.Picture {
 	}
 
 	return layoutStairs(d, w)
+}
+
+// mayFit reports whether the longest chain of a graph would fit a window if all its boxes were as small as the style
+// allows. That is much cheaper than trying the layout.
+func (s style) mayFit(d *dag, w, h int) bool {
+	smallest := s.orient(s.minSize(diagram.Node{}, content{}))
+	room := s.orient(w, h)
+
+	depths := make([]int, len(d.nodes))
+	for _, n := range d.order {
+		for _, e := range d.up[n] {
+			depths[n] = max(depths[n], depths[e.top]+1)
+		}
+
+		// The first node of the chain is left out, because it may be an origin.
+		if depths[n]*smallest.Y > room.Y {
+			return false
+		}
+	}
+
+	return true
 }
 
 // layoutLoosely returns the picture in one style, with as much space between the boxes as the window allows and as

@@ -112,11 +112,28 @@ type painter struct {
 	legend      legend // the marks that have been drawn
 }
 
+// raster keeps the borders and wires in the window, because most frames show the same part of the same picture.
+type raster struct {
+	picture *diagram.Picture
+	window  cell.Rect
+	cells   []diagram.Cell
+}
+
+// cellsOf returns the cells with lines in a window of a picture.
+func (r *raster) cellsOf(picture *diagram.Picture, window cell.Rect) []diagram.Cell {
+	if r.picture != picture || r.window != window {
+		*r = raster{picture: picture, window: window, cells: r.cells[:0]}
+		picture.Cells(window, func(c diagram.Cell) { r.cells = append(r.cells, c) })
+	}
+
+	return r.cells
+}
+
 // drawLines draws borders and wires.
 func (pt *painter) drawLines() {
 	w, h := pt.g.Size()
 	at := pt.p.scroll
-	pt.p.pic.Cells(cell.Rect{X: at.X, Y: at.Y, W: w, H: h}, func(c diagram.Cell) {
+	for _, c := range pt.p.raster.cellsOf(pt.p.pic, cell.Rect{X: at.X, Y: at.Y, W: w, H: h}) {
 		lit := c.Wire >= 0 && pt.p.highlightedCells[diagram.Point{X: c.X + at.X, Y: c.Y + at.Y}] &&
 			!pt.isUnrelatedWire(c)
 		role := theme.Border
@@ -144,7 +161,7 @@ func (pt *painter) drawLines() {
 		pt.legend.hasArrows = pt.legend.hasArrows || c.Head
 		pt.legend.hasDashes = pt.legend.hasDashes || (c.Dashed && !heavy && glyph != pt.charset.Light[c.Arms])
 		pt.g.Put(c.X, c.Y, glyph, pt.t.Style(role))
-	})
+	}
 }
 
 // drawBoxes draws names, states and details.
@@ -450,7 +467,10 @@ func (p *Pane) statusOf(id string) (manager.Status, bool) {
 		return manager.Status{}, false
 	}
 	if p.subject == subjectServices {
-		return mostUrgent(p.replicaStatuses(id))
+		if groups := p.stateGroups(id); len(groups) > 0 {
+			return *groups[0].first, true
+		}
+		return manager.Status{}, false
 	}
 
 	s, ok := p.statuses[id]

@@ -144,19 +144,6 @@ func urgency(s *manager.Status) int {
 	return 0
 }
 
-// mostUrgent returns the first of the states that need the most attention.
-func mostUrgent(list []manager.Status) (s manager.Status, ok bool) {
-	maximum := -1
-	for i := range list {
-		if u := urgency(&list[i]); u > maximum {
-			s = list[i]
-			maximum = u
-		}
-	}
-
-	return s, maximum >= 0
-}
-
 // replicaStatus returns the most telling status for a replica. That is the status of the replica, of one of its parts,
 // or of its machine if the replica is not deployed yet. Jobs on the replica, such as a backup, only count if they fail.
 func (p *Pane) replicaStatus(c services.Copy) (manager.Status, bool) {
@@ -197,6 +184,28 @@ func (p *Pane) replicaStatuses(id string) []manager.Status {
 
 	p.serviceStatuses[id] = list
 	return list
+}
+
+// stateGroups returns the replicas of a service by state, with the most urgent group first.
+func (p *Pane) stateGroups(id string) []stateGroup {
+	groups, known := p.serviceStates[id]
+	if known || p.view == nil {
+		return groups
+	}
+
+	if p.serviceStates == nil {
+		p.serviceStates = map[string][]stateGroup{}
+	}
+
+	groups = groupByState(p.replicaStatuses(id))
+	p.serviceStates[id] = groups
+	return groups
+}
+
+// forgetServiceStates empties the caches of replicaStatuses and stateGroups.
+func (p *Pane) forgetServiceStates() {
+	p.serviceStatuses = nil
+	p.serviceStates = nil
 }
 
 // representative returns the path of the instance that stands for a service. That is the replica that needs the most

@@ -101,7 +101,7 @@ func (pt *painter) drawCardLine(box *diagram.Box, t diagram.Text) {
 	pt.legend.hasGuesses = pt.legend.hasGuesses || strings.HasSuffix(t.Text, diagram.GuessMark)
 
 	states := pt.p.replicaStatuses(box.ID)
-	groups := groupByState(states)
+	groups := pt.p.stateGroups(box.ID)
 	hasStatusLine := slices.ContainsFunc(box.Texts, func(t diagram.Text) bool { return t.Kind == diagram.Status })
 	if len(groups) == 0 || (t.Kind == diagram.Role && (hasStatusLine || groups[0].urgency == 0)) {
 		role := theme.Muted
@@ -135,7 +135,7 @@ func (pt *painter) drawBadge(box int, t diagram.Text) {
 	role := theme.Border
 	switch {
 	case t.Kind == diagram.States:
-		shown := sampleStatuses(pt.p.replicaStatuses(id), len(t.Text))
+		shown := sampleStatuses(pt.p.replicaStatuses(id), pt.p.stateGroups(id), len(t.Text))
 		for k := range len(t.Text) {
 			style := pane.StateStyle{Glyph: "+", Role: theme.Muted} // exists in the files, not in the run
 			if k < len(shown) {
@@ -188,13 +188,12 @@ func groupByState(list []manager.Status) (groups []stateGroup) {
 }
 
 // sampleStatuses returns at most n statuses, with states in the same proportions as in the whole list. Even a single
-// failure among thousands is included.
-func sampleStatuses(list []manager.Status, n int) (shown []manager.Status) {
+// failure among thousands is included. shares are the groups of that list.
+func sampleStatuses(list []manager.Status, shares []stateGroup, n int) (shown []manager.Status) {
 	if len(list) <= n {
 		return list
 	}
 
-	shares := groupByState(list)
 	for k, s := range shares[:min(len(shares), n)] {
 		later := len(shares) - 1 - k
 		count := n - len(shown) - later
@@ -224,7 +223,7 @@ func (p *Pane) serviceFacts(t *theme.Theme, width int) []fact {
 	out := []fact{{id, theme.Strong}}
 	states := p.replicaStatuses(id)
 
-	if shares := groupByState(states); len(shares) > 0 {
+	if shares := p.stateGroups(id); len(shares) > 0 {
 		for _, s := range shares {
 			style := pane.InstanceStyle(t, *s.first)
 			if len(states) > 1 {
@@ -270,7 +269,7 @@ func (p *Pane) describeService(n diagram.Node) []i18n.Text {
 	}
 
 	var words []i18n.Text
-	for _, s := range groupByState(states) {
+	for _, s := range p.stateGroups(n.ID) {
 		word := explain.Word(*s.first)
 		if s.count < len(states) {
 			word = i18n.Join(" ", i18n.Raw(fmt.Sprint(s.count)), word)

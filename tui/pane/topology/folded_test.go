@@ -113,7 +113,7 @@ func TestAMissingImportIsInTheBox(t *testing.T) {
 func TestOneFailureAmongThousandsIsShown(t *testing.T) {
 	list := make([]manager.Status, 3000)
 	list[1234].State = lifecycle.Problem
-	if got := sampleStatuses(list, 5); len(got) != 5 ||
+	if got := sampleStatuses(list, groupByState(list), 5); len(got) != 5 ||
 		got[4].State != lifecycle.Problem || got[3].State == lifecycle.Problem {
 		t.Errorf("%+v", got)
 	}

@@ -34,6 +34,7 @@ type Pane struct {
 	designDrag      dragState
 	folded          *scene.Folded
 	serviceStatuses map[string][]manager.Status // the statuses of the replicas of each service; filled on demand
+	serviceStates   map[string][]stateGroup     // the same statuses by state; filled on demand
 	unfolded        string                      // the service whose machines are shown; "" for all
 	now             func() time.Time
 	lastClick       click
@@ -53,6 +54,7 @@ type Pane struct {
 	pic              *diagram.Picture
 	stale            bool // pic does not match the current graph, zoom or window
 	statuses         map[string]manager.Status
+	raster           raster
 	highlightedCells map[diagram.Point]bool // cells of the highlighted wires
 	dependency       *dependency            // nil if no dependency is explained
 	inDependency     []bool                 // whether each box is part of the highlighted dependency
@@ -153,7 +155,7 @@ func (p *Pane) SetModel(app *model.Application) {
 func (p *Pane) SetRun(v *live.View) {
 	p.animateDeliveries(p.view, v)
 	p.view = v
-	p.serviceStatuses = nil
+	p.forgetServiceStates()
 
 	p.statuses = map[string]manager.Status{}
 	if v != nil {
@@ -195,7 +197,9 @@ func (p *Pane) refresh() {
 		return
 	}
 
-	p.graphKey, p.folded, p.serviceStatuses = key, key.Fold(p.theme.TranslatePlain), nil
+	p.forgetServiceStates()
+	p.graphKey = key
+	p.folded = key.Fold(p.theme.TranslatePlain)
 	p.services = p.folded.Services
 
 	if p.subject == subjectServices {
