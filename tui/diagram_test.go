@@ -6,8 +6,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/roboconf/workbench/tui/tuitest"
 )
 
 // design is a service of an application that a test writes.
@@ -57,25 +55,25 @@ var twentyFiveServices = []design{
 }
 
 // sitAtThree starts the program with a balancer, a web service and a database.
-func sitAtThree(t *testing.T, w, h int) *driver {
+func sitAtThree(t testing.TB, w, h int) *driver {
 	t.Helper()
 	return openWithDefaults(t, lamp(t), [2]int{w, h}, nil)
 }
 
 // sitAtEight starts the program with a gateway, two APIs, two workers, a queue, a cache and a database.
-func sitAtEight(t *testing.T, w, h int) *driver {
+func sitAtEight(t testing.TB, w, h int) *driver {
 	t.Helper()
 	return sitAtDesign(t, w, h, eightServices)
 }
 
 // sitAtTwentyFive starts the program with a shop of 25 services in five tiers.
-func sitAtTwentyFive(t *testing.T, w, h int) *driver {
+func sitAtTwentyFive(t testing.TB, w, h int) *driver {
 	t.Helper()
 	return sitAtDesign(t, w, h, twentyFiveServices)
 }
 
 // sitAtDesign starts the program with services that each have machines of their own.
-func sitAtDesign(t *testing.T, w, h int, all []design) *driver {
+func sitAtDesign(t testing.TB, w, h int, all []design) *driver {
 	t.Helper()
 
 	dir := filepath.Join(t.TempDir(), "shop")
@@ -127,33 +125,16 @@ func sitAtDesign(t *testing.T, w, h int, all []design) *driver {
 	return openWithDefaults(t, dir, [2]int{w, h}, nil)
 }
 
-// paint writes the screen in the dark and in the light theme, if pictures were requested.
-func (p *driver) paint(name string) {
-	p.t.Helper()
-
-	if *pictures == "" {
-		return
-	}
-
-	p.Background(false)
-	if err := tuitest.PNG(p.Grid(), tuitest.Light, filepath.Join(*pictures, name+"-light.png")); err != nil {
-		p.t.Fatal(err)
-	}
-
-	p.Background(true)
-	p.frame(name + "-dark")
-}
-
 // The diagram shows every service, or says how many are off screen.
 func TestTheDiagramAccountsForEveryService(t *testing.T) {
-	for count, sitAt := range map[int]func(*testing.T, int, int) *driver{
+	for count, sitAt := range map[int]func(testing.TB, int, int) *driver{
 		3: sitAtThree, 8: sitAtEight, 25: sitAtTwentyFive,
 	} {
 		p := sitAt(t, 80, 24)
 		check := func(when string) {
 			for _, size := range [][2]int{{160, 50}, {80, 24}} {
 				p.Resize(size[0], size[1])
-				p.paint(fmt.Sprintf("diagram-%d-%s-%dx%d", count, when, size[0], size[1]))
+				p.paintBothThemes(fmt.Sprintf("diagram-%d-%s-%dx%d", count, when, size[0], size[1]))
 
 				if count == 25 && size[1] == 24 {
 					p.See(" more")

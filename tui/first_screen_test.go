@@ -13,7 +13,7 @@ import (
 )
 
 // openWithDefaults opens a folder on its diagram, as the program does. change may adapt the configuration.
-func openWithDefaults(t *testing.T, dir string, size [2]int, change func(*tui.Config)) *driver {
+func openWithDefaults(t testing.TB, dir string, size [2]int, change func(*tui.Config)) *driver {
 	t.Helper()
 
 	group := &workspace.Group{}
