@@ -26,6 +26,7 @@ func TestPageOfBackups(t *testing.T) {
 
 	shell := manualtest.Shell{Dir: dir}
 	shell.Env = slices.Concat(os.Environ(), []string{"LC_ALL=C.UTF-8", "PATH=" + pathWith(t, "roboconf")}, u.env)
+	shell.Env = append(shell.Env, "ROBOCONF_EVENTS=") // the page shows the default output
 	shell.Before = func(command string) {
 		if command == loss {
 			folder, status := u.managed(t, dir)
