@@ -2,6 +2,8 @@ package tui
 
 import (
 	"cmp"
+	"net"
+	neturl "net/url"
 	"slices"
 	"strings"
 
@@ -9,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/services"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/scenario"
@@ -81,8 +84,27 @@ func (rc *runController) browseApplication(b pane.Browse) bool {
 		url = "http://" + url
 	}
 
+	if host := services.LocalHostName(v.App, b.Path); host != "" && rc.inLocalLab() {
+		url = withHost(url, host)
+	}
+
 	rc.openInBrowser(url)
 	return true
+}
+
+// withHost returns an address with another host name and the same port.
+func withHost(address, host string) string {
+	u, err := neturl.Parse(address)
+	if err != nil {
+		return address
+	}
+
+	if port := u.Port(); port != "" {
+		host = net.JoinHostPort(host, port)
+	}
+
+	u.Host = host
+	return u.String()
 }
 
 // serviceRestart is a restart of the replicas of a service, one at a time. A failure or any other request ends it.

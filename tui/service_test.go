@@ -123,3 +123,24 @@ func TestAnotherFailureDoesNotHurryARestart(t *testing.T) {
 		}
 	}
 }
+
+// A gateway with several services tells them apart by host name, so the browser must ask for that name.
+func TestBrowserOpensTheHostNameOfAService(t *testing.T) {
+	dir := lamp(t)
+	p := sitInLabAt(t, dir, 80, 24)
+	p.write(mainGraph, strings.Replace(p.read(mainGraph), "port = 8080, base", "port = 8080, host = any, base", 1))
+	p.write(instances, strings.ReplaceAll(p.read(instances), "name: tomcat;", "name: tomcat;\nhost: shop.localhost;"))
+	p.Keys("ctrl+k", "1", "f5", "l")
+	p.lab.Alter = func(v *live.View) {
+		v.Machines = map[string]live.Machine{"/front": {Outlook: api.Outlook{Endpoints: []string{"http://127.0.0.1:8080/"}}}}
+	}
+	p.hear()
+
+	p.choose("/app1/tomcat")
+	p.Keys("ctrl+k", "t", "b")
+
+	p.See("serves shop.localhost")
+	if want := []string{"http://shop.localhost:8080/"}; !slices.Equal(p.visits, want) {
+		t.Errorf("visited %q, want %q", p.visits, want)
+	}
+}

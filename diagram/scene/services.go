@@ -274,13 +274,16 @@ func (f *Folded) addUsers(translate translator) {
 		}
 	}
 
-	if len(f.Graph.Edges) > before {
-		f.Graph.Nodes = append(f.Graph.Nodes, diagram.Node{
-			ID:    Users,
-			Name:  translate("users"),
-			Shape: diagram.Origin,
-		})
+	if len(f.Graph.Edges) == before {
+		return
 	}
+
+	name := translate("users")
+	if f.Services.Named(name) != nil { // the diagram would seem to have a cycle
+		name = translate("clients")
+	}
+
+	f.Graph.Nodes = append(f.Graph.Nodes, diagram.Node{ID: Users, Name: name, Shape: diagram.Origin})
 }
 
 // WithStates returns a copy of the graph in which each node has room for the state glyphs of its replicas, after the

@@ -2,12 +2,14 @@ package topology
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/diagram"
 	"github.com/roboconf/workbench/diagram/scene"
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/services"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -379,6 +381,10 @@ func (p *Pane) footerFacts(t *theme.Theme, width int) []fact {
 
 // relationFacts returns what a box needs, and what needs the box.
 func (p *Pane) relationFacts(t *theme.Theme, id string) (out []fact) {
+	if host := services.LocalHostName(p.app, p.selectedID); host != "" && p.subject == subjectServices {
+		out = append(out, fact{t.Translate("serves %s", host), theme.Text})
+	}
+
 	if needs := p.neighbourNames(id, importsFrom); needs != "" {
 		out = append(out, fact{t.Translate("needs %s", needs), theme.Text})
 	}
@@ -437,6 +443,12 @@ func (p *Pane) Spoken() (lines []i18n.Text) {
 	return lines
 }
 
+// originName returns the name of the node that stands for the users of the application.
+func (p *Pane) originName() string {
+	at := slices.IndexFunc(p.graph.Nodes, func(n diagram.Node) bool { return n.ID == scene.Users })
+	return p.graph.Nodes[at].Name
+}
+
 // neighbourNames lists the boxes at the other end of a box's edges, without duplicates. ends selects the direction.
 func (p *Pane) neighbourNames(id string, ends func(diagram.Edge) (here, there string)) string {
 	const limit = 3
@@ -448,7 +460,7 @@ func (p *Pane) neighbourNames(id string, ends func(diagram.Edge) (here, there st
 		if here == id && there != id && !seen[there] {
 			seen[there] = true
 			if there == scene.Users {
-				there = p.theme.TranslatePlain("users")
+				there = p.originName()
 			}
 			out = append(out, there)
 		}
