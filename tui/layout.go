@@ -103,7 +103,7 @@ func (a *layoutParams) setFocus(id string) {
 		a.listOpen = false
 	case "editor":
 		a.textOpen = true
-		a.listOpen = true
+		a.listOpen = a.designPane != "topology"
 	case "instances", "files", "inspector":
 		a.listOpen = true
 	}

@@ -204,7 +204,7 @@ func (ap *appController) toggleWrittenChange(step *undoStep, c *edit.Change) {
 		step.undone = !step.undone
 		ap.message = pane.ShowStatus{Text: i18n.Textf("redone: %s", step.title)}
 		if step.undone {
-			ap.message.Text = i18n.Textf("undone: %s", step.title)
+			ap.message.Text = i18n.Textf("undone: %s; ^Y redoes it", step.title)
 		}
 
 		if c.Subject != "" {

@@ -50,7 +50,8 @@ func (r RenameService) Ask() pane.Ask {
 
 var designBriefs = map[string]i18n.Text{
 	"topology.add": "[[key]]add", "topology.import": "[[key]]connect", "topology.more": "[[key]]replicas",
-	"topology.edit": "[[key]]edit", "topology.weak-points": "[[key]]weak points",
+	"topology.edit": "[[key]]edit", "topology.remove": "[[key]]delete",
+	"topology.weak-points": "[[key]]weak points",
 }
 
 // dragState is the state of the mouse in the diagram of services.
