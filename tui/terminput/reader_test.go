@@ -79,7 +79,7 @@ func play(t *testing.T, busy time.Duration, chunks ...chunk) (reads []string, ti
 func wantReads(t *testing.T, chunks []chunk, want ...string) {
 	t.Helper()
 	if got, _ := play(t, 0, chunks...); !slices.Equal(got, want) {
-		t.Errorf("%q is read as %q, want %q", chunks, got, want)
+		t.Errorf("%v is read as %q, want %q", chunks, got, want)
 	}
 }
 
