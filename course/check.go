@@ -248,7 +248,7 @@ func validateArgument(placeholder, word string) error {
 		s, err := scenario.Parse("", word)
 		if err != nil || len(s.Acts) != 1 {
 			return i18n.Errorf("%q is not a fault: write it as in a scenario, such as \"crash /vm\" "+
-				"(docs/guides/simulation.md)", word)
+				"(docs/reference/simulator.md)", word)
 		}
 
 		if _, fault := s.Acts[0].Step.(scenario.Break); !fault {

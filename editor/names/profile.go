@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// profilePath is the file that configures simulated recipes (docs/guides/simulation.md).
+// profilePath is the file that configures simulated recipes (docs/reference/simulator.md).
 const profilePath = ".roboconf/profile"
 
 // visitProfile collects the occurrences in the profile: the first word of a line is the path of an instance or a

@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// ProfileFile is the file that sets the durations of simulated recipes (docs/guides/simulation.md).
+// ProfileFile is the file that sets the durations of simulated recipes (docs/reference/simulator.md).
 const ProfileFile = ".roboconf/profile"
 
 // checkProfileSyntax reports the invalid lines of the profile, which make a simulation refuse to run.

@@ -14,7 +14,7 @@ import (
 )
 
 // Durations returns a mock script that makes simulated recipes take as long as the profile in the application folder
-// dir says (docs/guides/simulation.md). Recipes without a line in the profile take no time.
+// dir says (docs/reference/simulator.md). Recipes without a line in the profile take no time.
 func Durations(dir string, app *model.Application) (mock.Script, error) {
 	p, err := ReadProfile(dir)
 	if err != nil {

@@ -24,7 +24,7 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("%s:%d:%d: %s", e.File, e.Line, e.Column, e.Message)
 }
 
-// Parse parses a profile in the format of docs/guides/simulation.md. file is only used in errors. The returned profile
+// Parse parses a profile in the format of docs/reference/simulator.md. file is only used in errors. The returned profile
 // is never nil. Lines with a mistake are left out, and the error joins an *Error for each of them.
 func Parse(file, text string) (*Profile, error) {
 	p := &Profile{recipes: map[recipeKey]Rule{}, machines: map[machineKey]Rule{}}

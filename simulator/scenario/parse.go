@@ -37,7 +37,7 @@ func (e *Error) Reason() i18n.Text { return i18n.Merge(e.Message, e.text) }
 // Unwrap returns the mistake in a step, or nil if the line is not a step.
 func (e *Error) Unwrap() error { return e.cause }
 
-// Parse parses a scenario in the format of docs/guides/simulation.md. file is only used in errors. The returned
+// Parse parses a scenario in the format of docs/reference/simulator.md. file is only used in errors. The returned
 // scenario is never nil. Lines with a mistake are left out, and the error joins an *Error for each of them.
 func Parse(file, text string) (*Story, error) {
 	s := &Story{}

@@ -47,7 +47,7 @@ type Mistake struct {
 	Reason       diag.Phrase
 }
 
-// Parse returns the valid lines of a text, and a mistake for each other line. docs/guides/simulation.md describes the
+// Parse returns the valid lines of a text, and a mistake for each other line. docs/reference/simulator.md describes the
 // format.
 func Parse(text string) (lines []Line, mistakes []Mistake) {
 	number := 0
