@@ -62,7 +62,7 @@ func TestFromNothingToARollbackByKeys(t *testing.T) {
 	u.press("l", "●14/14", "applied", "127.0.0.1:")
 	testenv.NoRetry(t)
 	u.visit("502 Bad Gateway")
-	u.press("^K t", "web 2/2 !")
+	u.press("^K i", "web 2/2 !")
 	u.press("o", "ZeroDivisionError", "open app.py:11")
 	u.press("Enter", "Ln 11 ")
 	u.press("End")
