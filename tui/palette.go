@@ -146,7 +146,8 @@ func (m *Model) instanceItems() []overlay.Item {
 			Title:  i18n.Raw(path),
 			Detail: i18n.Raw(component),
 			Do: func() []pane.Intent {
-				return []pane.Intent{pane.Select{Instance: path}, pane.Focus{Pane: "instances"}}
+				// The focus moves first, because the diagram would select the whole service.
+				return []pane.Intent{pane.Focus{Pane: "instances"}, pane.Select{Instance: path}}
 			},
 		})
 	}

@@ -45,6 +45,16 @@ func TestKeysOfAService(t *testing.T) {
 	p.Miss("!1")
 }
 
+// The keys apply to the replica that the user has searched for, although the diagram only shows its service.
+func TestSearchFromTheDiagramSelectsOneReplica(t *testing.T) {
+	p := sitInLab(t, 120, 40)
+	p.Keys("f5", "l", "ctrl+k", "t")
+
+	p.choose("/app2/tomcat")
+	p.Keys("o")
+	p.See("Logs of /app2/tomcat")
+}
+
 func TestCopiesRestartInTurn(t *testing.T) {
 	for _, fails := range []bool{false, true} {
 		p := onTomcat(t)
