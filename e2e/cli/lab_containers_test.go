@@ -105,11 +105,7 @@ func (p *driver) killsAndHeals() {
 	p.causes("/app1", lifecycle.Problem, "!", "k")
 	p.until("1 fault", "1/3 unreachable")
 	p.frame("lab-killed")
-
-	p.Keys("ctrl+k", "n", "f4") // the inspector in full screen, where its lines do not wrap
-	p.until("crash /app1 (injected fault)", "the agent of /app1 does not answer")
-	p.Keys("f4", "ctrl+k", "i")
-
+	p.readsInspector("crash /app1 (injected fault)", "the agent of /app1 does not answer")
 	p.causes("/app1/tomcat", lifecycle.DeployedStarted, "!", "h")
 	p.until("●13/13")
 	p.Miss("1 fault")

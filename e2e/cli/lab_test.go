@@ -161,6 +161,15 @@ func (p *driver) choose(path string) {
 	p.Keys("enter")
 }
 
+// readsInspector waits for texts in the inspector, in full screen so that they do not wrap. It then returns to the list
+// of services.
+func (p *driver) readsInspector(texts ...string) {
+	p.t.Helper()
+	p.Keys("ctrl+k", "n", "f4")
+	p.until(texts...)
+	p.Keys("f4", "ctrl+k", "i")
+}
+
 // One user, the keyboard, real agents: what is seen is what happens on this host.
 func TestRealLabByKeys(t *testing.T) {
 	parallel(t, busy)
@@ -177,7 +186,8 @@ func TestRealLabByKeys(t *testing.T) {
 	p.choose("/app1")
 	p.events.Expect("/app1")
 	p.causes("/app1", lifecycle.Problem, "!", "k")
-	p.until("its agent missed", "1 fault", "crash /app1 (injected fault)")
+	p.until("its agent missed", "1 fault")
+	p.readsInspector("crash /app1 (injected fault)")
 	p.causes("/app1", lifecycle.DeployedStarted, "!", "h")
 	p.until("●10/10")
 
