@@ -50,7 +50,7 @@ func TestFromNothingToARollbackByKeys(t *testing.T) {
 		u.fill(name, "runs at /"+name)
 		u.press("Enter", "added "+name)
 	}
-	u.press("Down", "△ weak point", "F: run a second replica of web")
+	u.press("Down", "△ weak point", "F: run a second replica", "of web") // the line wraps
 	u.press("F", "web ×2", "△ weak point")
 
 	u.press("^O", "Search or run")
