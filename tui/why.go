@@ -75,6 +75,9 @@ func (rc *runController) explanationLines(path string) []overlay.Line {
 		}
 	}
 
+	if last := v.Log.LastError(path); last != "" && s.State == lifecycle.Starting {
+		lines = append(lines, overlay.Line{Text: i18n.Textf("The last error in its log: %s", last)})
+	}
 	if pane.JobRetries(s) {
 		lines = append(lines, overlay.Line{Text: i18n.Textf("previous attempt: %s", failureMessage(s).Text)})
 	}

@@ -3,6 +3,7 @@ package live
 import (
 	"iter"
 	"slices"
+	"strings"
 
 	"github.com/roboconf/workbench/tui/traceback"
 )
@@ -14,7 +15,8 @@ const AgentSource = "agent"
 // line.
 type instanceErrors struct {
 	scanner   traceback.Scanner
-	lastFrame int // the result of LastFrame; -1 for none
+	lastFrame int    // the result of LastFrame; -1 for none
+	lastLine  string // the result of LastError
 	unread    []int
 }
 
@@ -42,10 +44,20 @@ func (l *Log) trackErrors(line Line) traceback.Role {
 	if role != traceback.None {
 		if _, named := traceback.Find(line.Text); named {
 			e.lastFrame = l.End()
+		} else if text := strings.TrimSpace(line.Text); text == line.Text && text != "" { // frames are indented
+			e.lastLine = text
 		}
 	}
 
 	return role
+}
+
+// LastError returns the last line of the latest error of an instance, or "" if it has printed none. A nil log has none.
+func (l *Log) LastError(path string) string {
+	if l == nil || l.errors[path] == nil {
+		return ""
+	}
+	return l.errors[path].lastLine
 }
 
 // Unread returns how many errors of an instance the user has not read. A nil log has none.

@@ -146,3 +146,23 @@ func TestServed(t *testing.T) {
 		t.Error("a place that is not there serves something, or stands on a machine")
 	}
 }
+
+func TestLastErrorIsTheLineAfterTheFrames(t *testing.T) {
+	var log live.Log
+	for _, text := range []string{
+		"Traceback (most recent call last):",
+		`  File "/app/app.py", line 1, in <module>`,
+		"    import yaml",
+		"ModuleNotFoundError: No module named 'yaml'",
+		"waiting for a change",
+	} {
+		log.Add(live.Line{Path: "/web", Source: "run", Text: text})
+	}
+
+	if got, want := log.LastError("/web"), "ModuleNotFoundError: No module named 'yaml'"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if got := log.LastError("/db"); got != "" {
+		t.Errorf("another instance has the error %q", got)
+	}
+}

@@ -88,8 +88,8 @@ func (t Target) briefTitles(s manager.Status) map[string]i18n.Text {
 		return nil
 	case !IsWorking(s):
 		return map[string]i18n.Text{
-			"why": "[[key]]why", "start": "[[key]]start", "log": "[[key]]logs", "break": "[[key]]faults",
-			"outside": "[[key]]editor",
+			"why": "[[key]]why", "start": "[[key]]start", "restart": "[[key]]restart", "log": "[[key]]logs",
+			"break": "[[key]]faults", "outside": "[[key]]editor",
 		}
 	case !t.View.Real:
 		return map[string]i18n.Text{"stop": "[[key]]stop", "restart": "[[key]]restart", "break": "[[key]]faults"}
