@@ -126,6 +126,10 @@ func (rc *runController) confirmLeave(then func()) {
 		c.Lines = []i18n.Text{costs}
 	}
 
+	if rc.lab.View().Rollout.Open() {
+		c.Lines = append(c.Lines, "The rollout does not need the workbench, and continues without it.")
+	}
+
 	if !rc.inEnvironment() {
 		down := rc.labOption("leave.down", "t", "Undeploy it", func() { rc.removeLab(then) })
 		c.Lines = append([]i18n.Text{"If you undeploy it:"}, rc.labDestruction()...)

@@ -8,6 +8,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/overlay"
@@ -267,7 +268,7 @@ func (scr *welcomeScreen) listLines() (lines []welcomeLine) {
 			dir = "~/" + rest
 		}
 
-		add(i, welcomeLine{name: filepath.Base(r.Dir), state: describeDeployments(t, r), dir: dir})
+		add(i, welcomeLine{name: projectName(r.Dir), state: describeDeployments(t, r), dir: dir})
 	}
 
 	for i, s := range w.samples {
@@ -281,6 +282,14 @@ func (scr *welcomeScreen) listLines() (lines []welcomeLine) {
 	}
 
 	return lines
+}
+
+// projectName returns the name of a folder, or that of the project around it if the folder is the model of a project.
+func projectName(dir string) string {
+	if filepath.Base(dir) == workspace.ModelFolder {
+		dir = filepath.Dir(dir)
+	}
+	return filepath.Base(dir)
 }
 
 // describeDeployments says where an application is deployed. It returns "" if it is deployed nowhere.
