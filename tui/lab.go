@@ -157,6 +157,7 @@ func (rc *runController) adoptLab(lab live.Lab, l Lab) {
 	rc.labConfig = l
 	rc.message = pane.ShowStatus{}
 	rc.promoteState = deploymentStateOf(lab.View())
+	rc.reportedRelease = lab.View().Rollout.Release
 	rc.lastOpen = &l.Environment
 	rc.setSnapshot(rc.snap)
 	rc.queueCmd(rc.cfg.WaitForUpdate(lab))

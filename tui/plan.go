@@ -253,6 +253,7 @@ func (rc *runController) applyPlan(approval *consent.Approval) {
 	}
 
 	rc.request = nil
+	rc.lastPlanWasRollback = plan.Back
 	rc.jobs.start("applying the plan", approval.Apply(rc.run), func(err error) {
 		rc.panes["promote"].Update(promote.Applied{Err: err})
 		rc.fetchBackups()

@@ -9,6 +9,8 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sanitize"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -157,6 +159,7 @@ func (rc *runController) fetchReleasesWithRetry(tries int) {
 			}
 
 			rc.dispatchAll(rc.panes["promote"].Update(promote.Released(list)))
+			rc.reportRollback(list)
 
 			isLastPending := len(list) > 0 && list[len(list)-1].Result == api.ReleasePending
 			if tries > 1 && isLastPending && !lab.View().Rollout.Open() {
@@ -168,14 +171,31 @@ func (rc *runController) fetchReleasesWithRetry(tries int) {
 	})
 }
 
+// reportRollback reports an automatic rollback in the status bar, once. Afterwards all services run, so nothing else
+// would show that the deployment has failed.
+func (rc *runController) reportRollback(releases []api.Release) {
+	failed, ok := present.UndoneRelease(releases)
+	if !ok || failed.Number <= rc.reportedRelease {
+		return
+	}
+
+	rc.reportedRelease = failed.Number
+	if rc.lastPlanWasRollback { // the user knows, and the rollback has succeeded
+		return
+	}
+
+	text := present.FailedAndRolledBack(failed).MapRaw(sanitize.Plain)
+	rc.request = nil
+	rc.message = pane.ShowStatus{Text: text, Problem: true}
+	rc.panes["promote"].Update(promote.Applied{Err: i18n.Errorf(text)})
+}
+
 // refreshReleasesIfChanged drops the displayed plan if the deployment has changed, and requests the releases again.
 func (rc *runController) refreshReleasesIfChanged(v *live.View) {
 	if state := deploymentStateOf(v); state != rc.promoteState {
 		rc.promoteState = state
 		rc.dispatchAll(rc.panes["promote"].Update(promote.Changed{}))
-		if rc.layout.lens == Promote {
-			rc.fetchReleases()
-		}
+		rc.fetchReleases()
 	}
 }
 

@@ -158,3 +158,34 @@ func TestOldErrorGoesWithTheNextAttempt(t *testing.T) {
 		t.Error(during)
 	}
 }
+
+// After an automatic rollback all services run, which must not be reported as the success of the deployment.
+func TestAutomaticRollbackIsReportedAsAFailure(t *testing.T) {
+	const cause = "web: No module named 'yaml'"
+	p := push(t, 80, 24)
+	rollout := manager.RolloutStatus{ID: 1, Release: 1, State: manager.RolloutDone}
+	p.lab.Alter = func(v *live.View) { v.Rollout = rollout }
+	p.hear()
+
+	p.write(instances, strings.Replace(p.read(instances), "count: 2", "count: 3", 1))
+	p.lab.During = func() { rollout = manager.RolloutStatus{ID: 3, Release: 3, State: manager.RolloutDone} }
+	p.Keys("r", "enter")
+	p.hear()
+	p.See("this release was not kept")
+	p.Miss("applied")
+
+	p.lab.Kept = []api.Release{
+		{Number: 1, Result: api.ReleaseGood},
+		{Number: 2, Result: api.ReleaseFailed, Reason: cause},
+		{Number: 3, Result: api.ReleaseGood, Returns: 1, Current: true},
+	}
+	p.Keys("r")
+	if n := strings.Count(p.Screen(), "Release 2 failed and was rolled back: "+cause); n != 2 {
+		t.Errorf("the cause is not both above the releases and in the status bar:\n%s", p.Screen())
+	}
+
+	p.Keys("r")
+	if n := strings.Count(p.Screen(), "Release 2 failed"); n != 1 {
+		t.Errorf("the status bar repeats the failure:\n%s", p.Screen())
+	}
+}

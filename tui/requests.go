@@ -32,6 +32,8 @@ type request struct {
 	nextAbortEntry int
 	// earlierFailures contains the times of the failures from before the request, by instance path.
 	earlierFailures map[string]time.Time
+	// earlierRollout is the ID of the latest rollout before the request.
+	earlierRollout int
 	// path is the instance that an operation applies to, or "" for any instance.
 	path string
 	// expectsFailures is true for a fault, after which failing instances are not reported.
@@ -46,6 +48,8 @@ type request struct {
 func newRequest(run live.Run) *request {
 	v := run.View()
 	r := &request{run: run, nextRefusalEntry: v.Len, nextAbortEntry: v.Len, earlierFailures: map[string]time.Time{}}
+	r.earlierRollout = v.Rollout.ID
+
 	for _, s := range v.Statuses {
 		if at, failed := failureOf(s); failed || s.Failure != nil {
 			r.earlierFailures[s.Path] = at
@@ -163,6 +167,9 @@ func (r *request) nextMessage(v *live.View, shown pane.ShowStatus) (message pane
 	switch {
 	case shown.Text != r.lastMessage:
 		return shown, done
+	case done && r.steps > 0 && v.Rollout.ID > r.earlierRollout+1: // a rollback has followed, or another release
+		r.lastMessage = "this release was not kept; ^K 3 lists the releases"
+		return pane.ShowStatus{Text: r.lastMessage, Problem: true}, true
 	case done && outdated > 0:
 		r.lastMessage = i18n.Plural(outdated, "%d instance is still outdated", "%d instances are still outdated")
 	case done && r.isEmptyPlan:

@@ -65,6 +65,10 @@ type runController struct {
 	reloadNote i18n.Text
 	// promoteState is the state of the deployment for which the Promote pane has its plan and releases.
 	promoteState deploymentState
+	// reportedRelease is the latest release whose failure needs no report, because it is known or was before lab opened.
+	reportedRelease int
+	// lastPlanWasRollback is true if the last plan that the user has applied to lab was a rollback.
+	lastPlanWasRollback bool
 	// planQuery is the computation that the Promote pane waits for, or nil.
 	planQuery *planQuery
 	// reloadJob is the job of the last reload.
@@ -178,6 +182,7 @@ func (rc *runController) clearRun() {
 	rc.past = pastView{}
 	rc.branches = branches{}
 	rc.attached = false
+	rc.lastPlanWasRollback = false
 	rc.request = nil
 	rc.restart = nil
 	rc.reloadDue = noReload

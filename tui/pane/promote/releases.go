@@ -202,7 +202,7 @@ func (p *Pane) drawHistory(g *cell.Grid, f pane.Frame) {
 	}
 
 	var back i18n.Text
-	if r := p.selectedRelease(); r.Number != 0 && !r.Current {
+	if r := p.selectedRelease(); r.Number != 0 && !r.Current && r.Result != api.ReleaseFailed {
 		back = i18n.Textf("b: return to release %d", r.Number)
 	}
 
@@ -248,10 +248,15 @@ func diffRows(t *theme.Theme, lines []present.DiffLine, w int) (rows []diffRow) 
 	return rows
 }
 
-// drawReleases draws up to maxRows of the latest releases, newest first. It returns the next free line.
+// drawReleases draws up to maxRows of the latest releases, newest first, after the cause of a recent
+// automatic rollback. It returns the next free line.
 func (p *Pane) drawReleases(g *cell.Grid, t *theme.Theme, y, maxRows int) int {
 	if len(p.releases) == 0 {
 		return y
+	}
+
+	if failed, ok := present.UndoneRelease(p.releases); ok {
+		y = drawParagraph(g, t, 1, y, present.FailedAndRolledBack(failed), theme.Severe)
 	}
 
 	x := g.Put(1, y, t.Translate("Releases"), t.Style(theme.Strong))
