@@ -341,5 +341,5 @@ func TestTheMenuOfABoxHasStraightColumns(t *testing.T) {
 		}
 	}
 
-	p.See("e      Edit ", "F2     Rename", "Delete Delete the service", "^Y     Redo")
+	p.See("e   Edit ", "F2  Rename", "Del Delete the service", "^Y  Redo")
 }

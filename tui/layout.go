@@ -303,7 +303,7 @@ func designSlots(a layoutParams, area cell.Rect, class sizeClass) []slot {
 func runSlots(a layoutParams, area cell.Rect, class sizeClass) []slot {
 	eventsHeight, listWidth := area.H*3/10, area.W*2/5
 	if a.designPane == "topology" && !a.inLesson { // the user follows the run in the diagram
-		eventsHeight, listWidth = area.H/5, area.W*3/10
+		eventsHeight, listWidth = area.H/5, max(area.W*3/10, min(listWidth, 48))
 	}
 
 	top, bottom := splitRows(area, a.bottomHeight("happened", clamp(eventsHeight, 5, 24), area))

@@ -346,7 +346,7 @@ func KeyName(key string) i18n.Text {
 
 // keyNames are the keys whose names depend on the language.
 var keyNames = map[string]i18n.Text{
-	"enter": "Enter", "esc": "Esc", "space": "Space", "backspace": "Backspace", "delete": "[[key]]Delete",
+	"enter": "Enter", "esc": "Esc", "space": "Space", "backspace": "Backspace", "delete": "[[key]]Del",
 	"up": "Up", "down": "Down", "left": "Left", "right": "Right", "home": "Home", "end": "End",
 	"pgup": "PgUp", "pgdown": "PgDown",
 }
