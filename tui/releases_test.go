@@ -3,12 +3,14 @@ package tui_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
@@ -188,4 +190,27 @@ func TestAutomaticRollbackIsReportedAsAFailure(t *testing.T) {
 	if n := strings.Count(p.Screen(), "Release 2 failed"); n != 1 {
 		t.Errorf("the status bar repeats the failure:\n%s", p.Screen())
 	}
+}
+
+// While a rollout waits for a new replica, the Deploy view shows its error, and the logs of the service are its logs.
+func TestAReplicaThatDoesNotGetReadyShowsItsError(t *testing.T) {
+	const newReplica, cause = "/app2/tomcat", "SEVERE: the port is taken"
+	p := push(t, 80, 24)
+	p.lab.Log.Add(live.Line{Path: "/app1/tomcat", Text: "SEVERE: an old problem"})
+	p.lab.Log.Add(live.Line{Path: newReplica, Text: cause})
+	p.lab.Alter = func(v *live.View) {
+		v.Rollout = manager.RolloutStatus{ID: 2, State: manager.RolloutRunning, Steps: 2}
+		v.Statuses = slices.Clone(v.Statuses)
+		at := slices.IndexFunc(v.Statuses, func(s manager.Status) bool { return s.Path == newReplica })
+		v.Statuses[at].State = lifecycle.Starting
+	}
+
+	p.hear()
+	p.See("The last error in the log of " + newReplica + ": " + cause)
+
+	p.Keys("2")
+	p.choose("/app1/tomcat")
+	p.Keys("left", "o")
+	p.See("Logs of "+newReplica, cause)
+	p.Miss("an old problem")
 }

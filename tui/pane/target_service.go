@@ -99,10 +99,24 @@ func (t Target) intentsForOps(ops map[string][]manager.Op, restarted, omitted []
 	}
 
 	if t.whyNoLogs() == "" {
-		intents["log"] = ReadLog{Path: t.Service.Copies[0].Path, Service: true}
+		intents["log"] = t.serviceLog()
 	}
 
 	return intents
+}
+
+// serviceLog returns the intent that shows the logs of the service. While a rollout waits for a new replica, it shows
+// only that one, because the requests and old errors of the other replicas would hide why it does not get ready.
+func (t Target) serviceLog() ReadLog {
+	if t.View.Rollout.Open() {
+		for _, s := range t.View.Statuses {
+			if s.Component == t.Service.Component && s.State == lifecycle.Starting {
+				return ReadLog{Path: s.Path}
+			}
+		}
+	}
+
+	return ReadLog{Path: t.Service.Copies[0].Path, Service: true}
 }
 
 // BuildOf returns the state of the build of an instance, or the age of its image. It returns "" if the component is not

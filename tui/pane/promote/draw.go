@@ -517,7 +517,10 @@ func (p *Pane) drawProgressBar(g *cell.Grid, t *theme.Theme, x int) {
 	started, all := p.progress()
 	text := fmt.Sprintf(" %d/%d", started, all)
 	room := min(w-x-len(text)-1, 30)
-	if room < 5 || all == 0 {
+
+	// Before the first step has an effect, all instances of the previous release are still started.
+	isWaiting := started == all && p.applied == nil && p.busyReason != ""
+	if room < 5 || all == 0 || isWaiting {
 		return
 	}
 

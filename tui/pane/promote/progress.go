@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/explain"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
@@ -31,7 +32,20 @@ func (p *Pane) statusLines() (address string, lines []planline.Line) {
 		troubles = append(troubles, planline.Notef(costs))
 	}
 
-	return address, append(planline.Notes(present.Activities(waiting, p.view.Time)), troubles...)
+	activities := planline.Notes(present.Activities(waiting, p.view.Time))
+	return address, slices.Concat(activities, p.startErrors(), troubles)
+}
+
+// startErrors returns the last error in the log of each instance that is starting. A program that outlives its own
+// exception only fails when it has not become ready in time, which can take minutes.
+func (p *Pane) startErrors() (lines []planline.Line) {
+	for _, s := range p.view.Statuses {
+		if last := p.view.Log.LastError(s.Path); last != "" && s.State == lifecycle.Starting {
+			lines = append(lines, planline.Notef("The last error in the log of %s: %s", s.Path, last))
+		}
+	}
+
+	return lines
 }
 
 // drawStatusLines draws the result of statusLines, and returns the area below it. That area keeps room for a heading, a
