@@ -129,8 +129,10 @@ func (m *Model) drawPanes() {
 
 	m.drawRolloutBar()
 	m.lessons.drawTour()
-	m.drawGuide()
-	m.drawStatus()
+
+	global := m.activeGlobalActions() // listing them takes a noticeable part of a frame
+	m.drawGuide(global)
+	m.drawStatus(global)
 }
 
 // drawSlot draws the header of a slot and its current pane.

@@ -5,6 +5,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/settings"
 	"github.com/roboconf/workbench/tui/theme"
@@ -105,38 +106,45 @@ func (m *Model) withTourOffer(step hint) []hint {
 }
 
 // guideKeys returns the next steps as actions whose keys work in the focused pane.
-func (m *Model) guideKeys() []pane.Action {
+func (m *Model) guideKeys(global []pane.Action) (keys []pane.Action) {
 	if m.topOverlay() != nil {
 		return nil
 	}
 
-	focus := m.panes[m.layout.focus]
-	available := append(m.globalActions(), m.listActions()...)
-	if !acceptsText(focus) {
-		available = append(available, m.prefs.withKeys(focus.Actions())...)
-	}
-
-	var keys []pane.Action
 	for _, step := range m.nextSteps() {
-		if a, ok := findAction(available, step.id); ok && a.Off == "" && a.Key != "" {
+		if a, ok := m.actionForStep(global, step.id); ok && a.Off == "" {
 			a.Title = step.title
 			keys = append(keys, a)
-		}
-	}
-
-	keys = m.withKeyLabels(keys)
-	for i, a := range keys {
-		if _, isListAction := findAction(m.listActions(), a.ID); isListAction && acceptsText(focus) {
-			keys[i].Key = m.prefs.withKeyNames("^K " + a.Key)
 		}
 	}
 
 	return keys
 }
 
+// actionForStep returns an action, with the label of the key that runs it in the focused pane. It returns false if no
+// key does.
+func (m *Model) actionForStep(global []pane.Action, id string) (pane.Action, bool) {
+	focus := m.panes[m.layout.focus]
+
+	a, ok := findAction(global, id)
+	if !ok && acceptsText(focus) { // the digits of the views follow the leader key there
+		a, ok = findAction(m.listActions(), id)
+		a.Key = m.prefs.withKeyNames("^K " + a.Key)
+		return a, ok
+	}
+
+	if !ok {
+		a, ok = findAction(m.prefs.withKeys(focus.Actions()), id)
+	}
+
+	hasKey := ok && a.Key != ""
+	a.Key = m.theme.Translate(overlay.KeyName(a.Key))
+	return a, hasKey
+}
+
 // drawGuide draws the guide, if it is shown. If the path and the first key do not fit, the path is reduced to the
 // current stage.
-func (m *Model) drawGuide() {
+func (m *Model) drawGuide(global []pane.Action) {
 	if !m.showsGuide() {
 		return
 	}
@@ -145,7 +153,7 @@ func (m *Model) drawGuide() {
 	y := m.layout.height - 1 - guideHeight
 	separator := " " + t.Glyphs().ArrowR + " "
 	current := m.currentStage()
-	keys := m.guideKeys()
+	keys := m.guideKeys(global)
 
 	pathWidth := (len(stageTitles) - 1) * cell.Width(separator)
 	for _, title := range stageTitles {

@@ -18,7 +18,7 @@ import (
 const minStatusWidth = 8
 
 // drawStatus draws the last line: the current message or state, then the most useful keys.
-func (m *Model) drawStatus() {
+func (m *Model) drawStatus(global []pane.Action) {
 	t := m.theme
 	y := m.layout.height - 1
 	m.grid.Fill(cell.Rect{Y: y, W: m.layout.width, H: 1}, " ", t.Style(theme.Status))
@@ -37,7 +37,7 @@ func (m *Model) drawStatus() {
 	}
 
 	room := m.layout.width - 2
-	keys := m.keyHints()
+	keys := m.keyHints(global)
 	if m.message.Text == "" {
 		room = max(m.layout.width/2, m.layout.width-2-m.keysWidth(keys))
 		mainKeys := slices.DeleteFunc(slices.Clone(keys), func(a pane.Action) bool { return !a.Main })
@@ -125,7 +125,7 @@ func (m *Model) idleStatus() i18n.Text {
 
 // keyHints returns the enabled actions for the status bar: those of the focused pane, global actions, and last the keys
 // for help and for quitting.
-func (m *Model) keyHints() []pane.Action {
+func (m *Model) keyHints(global []pane.Action) []pane.Action {
 	if m.topOverlay() != nil {
 		return nil // the overlay gets all keys, and shows its own
 	}
@@ -136,7 +136,6 @@ func (m *Model) keyHints() []pane.Action {
 	}
 
 	hasMainKeys := len(keys) > 0 && keys[0].Main
-	global := m.activeGlobalActions()
 	for _, hint := range m.globalHints() {
 		a, ok := findAction(global, hint.id)
 		if !ok || a.Off != "" || a.Key == "" {
