@@ -1,6 +1,7 @@
 package tui_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -143,5 +144,30 @@ func benchmarkList(b *testing.B, lines int) {
 	for i := 0; b.Loop(); i++ {
 		p.m.Update(keys[i%2])
 		p.m.View()
+	}
+}
+
+// BenchmarkFirstFrameOfManyMachines opens 400 machines without any connection, which do not fit the diagram.
+func BenchmarkFirstFrameOfManyMachines(b *testing.B) {
+	p := sit(b, "hello", 80, 24)
+	graph := p.read(mainGraph)
+	machines := ""
+	for n := range 400 {
+		graph += fmt.Sprintf("Kind%d {\n\textends: VM;\n}\n", n)
+		machines += fmt.Sprintf("instance of Kind%d {\n\tname: machine%[1]d;\n}\n", n)
+	}
+
+	p.write(mainGraph, graph)
+	p.write("instances/model.instances", machines)
+
+	for b.Loop() {
+		ws, err := workspace.Open(p.dir)
+		if err != nil {
+			b.Fatal(err)
+		}
+
+		m := tui.New(tui.Config{Workspace: ws, Getenv: getenv()})
+		m.Update(tea.WindowSizeMsg{Width: 120, Height: 40})
+		m.View()
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/diagram"
+	"github.com/roboconf/workbench/internal/cell"
 )
 
 // maxLayeredNodes is the number of connected nodes above which a layered drawing is too large for a window and too slow
@@ -20,7 +21,7 @@ const maxLayeredNodes = 48
 // unboxed nodes are omitted.
 func Layout(g diagram.Graph, w, h int) *diagram.Picture {
 	d := newDAG(g)
-	if len(d.order) > maxLayeredNodes {
+	if len(d.order) > maxLayeredNodes || d.namesOverflow(w, h) {
 		return layoutStairs(d, w)
 	}
 
@@ -253,4 +254,16 @@ func (d *dag) sortTopologically() {
 			d.unconnected = append(d.unconnected, n)
 		}
 	}
+}
+
+// namesOverflow reports whether even the beginnings of the names need more cells than a window has. No style fits then.
+func (d *dag) namesOverflow(w, h int) bool {
+	const shortestName = 8
+
+	cells := 0
+	for _, n := range d.nodes {
+		cells += min(cell.Width(n.Name), shortestName) + 1
+	}
+
+	return cells > w*h
 }

@@ -51,8 +51,16 @@ func (s *canvas) addOrigin(node int, box cell.Rect, rows int) {
 // there was no room.
 func (s *canvas) fillGaps(w, h int) (rest []int) {
 	taken := s.occupiedAreas()
+	noRoomFor := map[diagram.Point]bool{} // the sizes that have found no place since the last box was drawn
+
 	for _, node := range s.d.unconnected {
 		it := newItem(s.d, node, s.style, w)
+		size := diagram.Point{X: it.w, Y: it.h}
+		if noRoomFor[size] {
+			rest = append(rest, node)
+			continue
+		}
+
 		isFree := func(r cell.Rect) bool {
 			withMargin := cell.Rect{X: r.X - 1, Y: r.Y, W: r.W + 2, H: r.H}
 			overlaps := func(other cell.Rect) bool { return !other.Intersect(withMargin).Empty() }
@@ -62,12 +70,14 @@ func (s *canvas) fillGaps(w, h int) (rest []int) {
 		places := s.placesFor(it, h)
 		k := slices.IndexFunc(places, isFree)
 		if k < 0 {
+			noRoomFor[size] = true
 			rest = append(rest, node)
 			continue
 		}
 
 		s.addNode(node, it.content, places[k])
 		taken = append(taken, places[k])
+		clear(noRoomFor)
 	}
 
 	return rest
