@@ -104,15 +104,15 @@ func TestEngineInAVirtualMachine(t *testing.T) {
     image: `+tutorialBase+`
     command: sh -c 'cat /srv/page >>/srv/data/log; exec python -m http.server -d /srv'
     read_only: true
-    ports: ["8001:8000"]
+    ports: ["8301:8000"]
     volumes: ["./public:/srv", "./data:/srv/data"]
 `)
 
 		mustPrint(t, shell("mkdir public; echo one | tee public/page public/old; roboconf init"))
 		mustPrint(t, shell("roboconf up --until started"), "Web gets a copy", "the volume project-data")
 		mustPrint(t, shell("echo two >public/page; rm public/old; roboconf up --until started"))
-		mustPrint(t, shell("curl -fs localhost:8001/data/log"), "one\ntwo")
-		mustPrint(t, shell("curl -s localhost:8001/old"), "404")
+		mustPrint(t, shell("curl -fs localhost:8301/data/log"), "one\ntwo")
+		mustPrint(t, shell("curl -s localhost:8301/old"), "404")
 		mustPrint(t, shell("roboconf down --volumes"))
 	})
 

@@ -80,18 +80,23 @@ const (
 	screenRows    = 200
 )
 
+// localAddress matches the address that a command prints. The page tells readers to use its port if 8000 was busy.
+var localAddress = regexp.MustCompile(`http://127\.0\.0\.1:(\d+)`)
+
 // typeTutorial runs each command of a tutorial in a terminal. It checks the exit code, and compares what remains on the
 // screen with what the page shows. It returns all screens.
 func typeTutorial(
 	t *testing.T, page string, shell func(line string) *exec.Cmd, compare func(screen, shown string) error,
 ) string {
 	var screens []string
+	port := "8000"
+
 	for _, step := range manualtest.Read(t, page)[0].Steps {
 		if step.Command == "" {
 			continue
 		}
 
-		cmd := shell(step.Command)
+		cmd := shell(strings.ReplaceAll(step.Command, "localhost:8000", "localhost:"+port))
 		cmd.Env = append(cmd.Environ(), "ROBOCONF_EVENTS=", "TERM=xterm-256color", "LC_ALL=C.UTF-8")
 
 		term, err := terminal.Start(cmd, screenColumns, screenRows)
@@ -109,6 +114,10 @@ func typeTutorial(
 
 		if err := compare(screen, strings.Join(step.Lines, "\n")); err != nil {
 			t.Errorf("%s: %v", step.Place, err)
+		}
+
+		if found := localAddress.FindStringSubmatch(screen); found != nil {
+			port = found[1]
 		}
 
 		screens = append(screens, screen)
