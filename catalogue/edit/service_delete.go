@@ -37,7 +37,12 @@ func (d *Draft) Delete(name string) error {
 		}
 	}
 
+	var providers []string
 	for _, n := range d.Services().Dependencies {
+		if n.From == s.Name && n.To != s.Name {
+			providers = append(providers, d.Services().Named(n.To).Component)
+		}
+
 		if n.To == s.Name && n.From != s.Name && !n.Optional {
 			ed.caution("%s needs %s, and loses that connection", n.From, n.To)
 		}
@@ -68,6 +73,13 @@ func (d *Draft) Delete(name string) error {
 
 	for _, component := range slices.Backward(components) {
 		ed.deleteComponent(component)
+	}
+
+	// An import that several services satisfy only goes with the component, so their addresses are unused only now.
+	for _, component := range providers {
+		if ed.err == nil && ed.graph().Component(component) != nil {
+			ed.dropAddressExports(component)
+		}
 	}
 
 	if ed.err == nil {
