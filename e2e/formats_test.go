@@ -31,6 +31,7 @@ var markers = map[string]marker{
 	"the last build":               {"*.go", `LockFormat += #$`},
 	"variables of the lab":         {"internal/config/*.go", `LabFile += `},
 	"services of the profiles":     {"model/*.go", `LabInstancesFile += `},
+	"the hosts that proxies name":  {"model/*.go", `UpstreamsFile += `},
 	"files that a program wrote":   {"docker/*.go", `"written\.files"`},
 	"the marker of an unfinished":  {"docker/*.go", `"rbc\.unfinished-copy"`},
 	"host key of":                  {"*.go", `"rbc\.hostkey"`},
