@@ -10,7 +10,7 @@ import (
 
 // The screen in docs/start/workbench.md is up to date. "make generate" updates it.
 func TestFreshScreenOfTheManual(t *testing.T) {
-	p := usualInRun(t, 80, 24)
+	p := openWithDefaults(t, sitAtUsual(t, 80, 24).dir, [2]int{80, 24}, withTour(t))
 
 	const path = "../docs/start/workbench.md"
 	data, err := os.ReadFile(path)
