@@ -49,6 +49,8 @@ type baseline struct {
 	// AppendOnly is set for new models. The Redis of an older model is left unchanged, because a rollback would make
 	// its append-only file outdated.
 	AppendOnly bool `json:"appendOnly,omitempty"`
+	// Whole is set for new models and by a reset. Older models gain no parts, workers, jobs or networks by themselves.
+	Whole bool `json:"whole,omitempty"`
 	// Needs lists the services that the user chose. If it is nil, the proposed services are used.
 	Needs []detect.Service `json:"needs,omitzero"`
 	// Packages lists the packages that init has added. Init does not add them again.
@@ -167,6 +169,7 @@ func (b baseline) withOptions(root string, o InitOptions) (baseline, error) {
 
 	b.LabDotenv = b.LabDotenv || b.Files == nil
 	b.AppendOnly = b.AppendOnly || b.Files == nil
+	b.Whole = b.Whole || b.Files == nil || o.Reset
 	if b.Format == 0 {
 		b.Balancer = compose.ProposeBalancer
 		b.PortRanges = true

@@ -53,6 +53,7 @@ func (b baseline) convert(ctx context.Context, root string, source compose.Sourc
 	source.FixedPorts = !b.PortRanges
 	source.DotenvEverywhere = !b.LabDotenv
 	source.RedisDumpsOnly = !b.AppendOnly
+	source.EarlierModel = !b.Whole
 
 	names := b.From
 	manifest := ""
@@ -114,6 +115,7 @@ func (b baseline) detectProgram(ctx context.Context, root, manifest, dockerfile 
 
 	choices.Debian = b.debianRelease()
 	choices.Volumes = b.volumeNames()
+	choices.EarlierModel = !b.Whole
 	p := &compose.Program{Project: detect.NewProject(os.DirFS(root), names, choices), Dockerfile: dockerfile}
 	p.Project.OnRead = b.onDetectionRead
 

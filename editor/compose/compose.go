@@ -64,6 +64,8 @@ type Source struct {
 	DotenvEverywhere bool
 	// RedisDumpsOnly turns off the append-only file of a Redis server that the conversion adds.
 	RedisDumpsOnly bool
+	// EarlierModel has the meaning of detect.Choices.EarlierModel.
+	EarlierModel bool
 	// Describe returns the project's own program, built with the given Dockerfile, or with a generated one if the
 	// argument is "". It is called if there are no Files, for a Dockerfile, and for Compose files that contain only
 	// servers. If it is nil, such files are converted as they are.

@@ -101,6 +101,9 @@ type Choices struct {
 	// Volumes holds the volume names of an existing model, keyed by their folder in the container. These names are
 	// kept.
 	Volumes map[string]string
+	// EarlierModel is set for a model that version 0.4 or older created. It keeps its meaning, so what a new model
+	// would gain, such as a worker, is only a finding.
+	EarlierModel bool
 }
 
 // ErrNoProgram is the error for a folder that no language recognises.
