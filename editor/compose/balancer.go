@@ -57,7 +57,7 @@ func (c *conversion) chooseBalancer(s types.ServiceConfig) {
 			return
 		}
 
-		if c.program == nil || !c.program.isGenerated() {
+		if p := c.programOf(s.Name); p == nil || !p.isGenerated() {
 			c.offerBalancer(s)
 			return
 		}

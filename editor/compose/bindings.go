@@ -34,8 +34,7 @@ const ProgramComponent = "Program"
 
 // setProgramVariables sets the variables of the program's description on the template service. Values from the shell
 // and from .env take precedence.
-func (c *conversion) setProgramVariables(base *types.ServiceConfig) {
-	p := c.program
+func (c *conversion) setProgramVariables(p *program, base *types.ServiceConfig) {
 	for _, name := range sortedKeys(p.Env) {
 		value := escapeDollars(p.Env[name])
 		if strings.HasPrefix(p.Env[name], detect.Secret) {
@@ -46,26 +45,33 @@ func (c *conversion) setProgramVariables(base *types.ServiceConfig) {
 	}
 }
 
-// shareSecrets makes the first process export a random value for each secret, and the other processes import it.
+// shareSecrets makes the first process that needs a secret export a random value for it, and the others import that.
+// Jobs come first, because the other processes wait for them.
 func (c *conversion) shareSecrets() {
-	var owner *service
-	for _, name := range c.program.processes {
+	var jobs, others []string
+	for _, p := range c.programs {
+		jobs = append(jobs, p.jobs...)
+		others = append(others, p.processes[len(p.jobs):]...)
+	}
+
+	owners := map[string]*service{}
+	for _, name := range slices.Concat(jobs, others) {
 		s := c.findService(name)
-		for _, secret := range c.program.secrets {
+		for _, secret := range s.program.secrets {
 			variable := secret
-			if owner == nil {
+			if owner := owners[secret]; owner == nil {
 				s.secrets = append(s.secrets, secret)
 			} else {
 				variable = owner.component + "_0_" + secret
 				s.importedVariables = append(s.importedVariables, owner.component+"."+secret)
 			}
 
-			rest := escapeDollars(strings.TrimPrefix(c.program.Env[secret], detect.Secret))
+			rest := escapeDollars(strings.TrimPrefix(s.program.Env[secret], detect.Secret))
 			s.Environment[secret] = new(c.markAgentTemplate("${" + secret + ":-{{" + variable + "}}" + rest + "}"))
-		}
 
-		if owner == nil && s.replicas > 0 {
-			owner = s
+			if owners[secret] == nil && s.replicas > 0 {
+				owners[secret] = s
+			}
 		}
 	}
 }
@@ -128,7 +134,7 @@ func (c *conversion) addMissingProgram() error {
 		file = filepath.Join(c.dir, name)
 	}
 
-	p, err := c.source.Describe(file)
+	programs, err := c.source.programs(file)
 	switch {
 	case errors.Is(err, detect.ErrNoProgram):
 		return nil
@@ -136,7 +142,7 @@ func (c *conversion) addMissingProgram() error {
 		return i18n.Errorf("%w; to run only its servers: roboconf init --from %s", err, c.app.Sources[0])
 	}
 
-	return c.addProgram(*p)
+	return c.addPrograms(programs)
 }
 
 // isDeveloperTool reports whether an image is a tool that developers commonly run beside their servers.
@@ -147,9 +153,10 @@ func isDeveloperTool(image string) bool {
 
 // bindServices connects the program to the services that it needs. Each service comes from the Compose file, from an
 // added image, or from a package.
-func (c *conversion) bindServices(base *types.ServiceConfig) error {
-	p := c.program
+func (c *conversion) bindServices(p *program, base *types.ServiceConfig) error {
 	for _, need := range p.Needs {
+		need.At = p.Part.Locate(need.At)
+		need.Local = c.localServer(need.Service)
 		b := Binding{Need: need}
 		for _, name := range slices.Backward(sortedKeys(c.project.Services)) {
 			if c.providedService(c.project.Services[name]) == need.Service {
@@ -168,7 +175,7 @@ func (c *conversion) bindServices(base *types.ServiceConfig) error {
 		} else {
 			fillPlaceholders = c.placeholderFiller(need.Service, c.project.Services[b.Server])
 			base.DependsOn[b.Server] = types.ServiceDependency{Condition: types.ServiceConditionHealthy, Required: true}
-			c.relayServer(&b)
+			c.relayServer(p, &b)
 		}
 
 		variables := p.Bindings(p.Project, need.Service)
@@ -178,22 +185,49 @@ func (c *conversion) bindServices(base *types.ServiceConfig) error {
 		}
 
 		if need.Schema != "" {
-			text, err := need.SchemaDockerfile(c.program.Project.Debian)
+			text, err := need.SchemaDockerfile(p.Project.Debian)
 			if err != nil {
 				return err
 			}
 
-			c.addFile(schemaFile, text)
+			c.addFile(p.generatedFile(detect.SchemaProcess), text)
 			p.schema = &process{name: detect.SchemaProcess, sqlFile: need.Schema, variables: types.MappingWithEquals{}}
 			for name, text := range need.Service.SchemaVariables() { // the order does not matter
 				p.schema.variables[name] = new(fillPlaceholders(text))
 			}
 		}
 
-		c.app.Bindings = append(c.app.Bindings, b)
+		c.addBinding(b)
 	}
 
 	return nil
+}
+
+// localServer returns what the first program that has a fixed address for a service expects of it, or nil. All programs
+// share that server.
+func (c *conversion) localServer(s detect.Service) *detect.Local {
+	for _, p := range c.programs {
+		for _, need := range p.Needs {
+			if need.Service == s && need.Local != nil {
+				return need.Local
+			}
+		}
+	}
+
+	return nil
+}
+
+// addBinding adds a binding to the application, or merges it with that of another program for the same service.
+func (c *conversion) addBinding(b Binding) {
+	at := slices.IndexFunc(c.app.Bindings, func(other Binding) bool { return other.Service == b.Service })
+	if at < 0 {
+		c.app.Bindings = append(c.app.Bindings, b)
+		return
+	}
+
+	first := &c.app.Bindings[at]
+	first.Variables = slices.Compact(slices.Sorted(slices.Values(slices.Concat(first.Variables, b.Variables))))
+	first.Addresses = slices.Compact(slices.Concat(first.Addresses, b.Addresses))
 }
 
 // placeholderFiller returns a function that fills the placeholders of a binding with the settings of a server.

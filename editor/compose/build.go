@@ -68,11 +68,11 @@ func (c *conversion) convertBuild(s *service) {
 		s.setNonEmpty(image.KeyBuildSecret+cmp.Or(use.Target, use.Source), from)
 	}
 
-	if c.isProcess(s) {
-		s.setNonEmpty(image.KeyLocalhost, strings.Join(c.program.localhost, ", "))
+	if s.program != nil {
+		s.setNonEmpty(image.KeyLocalhost, strings.Join(s.program.localhost, ", "))
 	}
 
-	if c.isProcess(s) && c.program.isGenerated() {
+	if s.program != nil && s.program.isGenerated() {
 		c.convertGenerated(s)
 	} else if d, file := c.serviceDockerfile(s); d != nil && d.startsS6() && s.Entrypoint == nil {
 		c.note(s.Name, Left, "build", needsProcess1Note)
@@ -100,7 +100,7 @@ func (c *conversion) contextService(context string) *service {
 // serviceDockerfile returns the parsed Dockerfile of a service, or nil if it cannot be read. file is "" if the path of
 // the Dockerfile is not known.
 func (c *conversion) serviceDockerfile(s *service) (d *dockerfile, file string) {
-	if s.Build == nil || (c.isProcess(s) && c.program.isGenerated()) {
+	if s.Build == nil || (s.program != nil && s.program.isGenerated()) {
 		return nil, ""
 	}
 
@@ -180,7 +180,7 @@ func (c *conversion) orderBuilds() {
 
 	for _, s := range c.services {
 		for _, d := range s.imports {
-			if d.service.replicas > 0 && !c.isProcess(s) { // processes share one image, which is built once
+			if d.service.replicas > 0 && s.program == nil { // processes share one image, which is built once
 				s.addBuildDependency(d.service)
 			}
 		}

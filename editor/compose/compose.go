@@ -70,6 +70,10 @@ type Source struct {
 	// argument is "". It is called if there are no Files, for a Dockerfile, and for Compose files that contain only
 	// servers. If it is nil, such files are converted as they are.
 	Describe func(dockerfile string) (*Program, error)
+	// Parts is called before Describe, with the same argument. It returns the programs of a project that has several
+	// parts, or its only part in a subfolder: servers first, and front ends last. If it is nil or returns no program,
+	// Describe is called.
+	Parts func(dockerfile string) ([]*Program, error)
 	// Shared generates ProgramComponent even if the program needs no service.
 	Shared bool
 	// Balancer is the balancer for the web service.
@@ -118,6 +122,8 @@ type Application struct {
 	// one was chosen.
 	Language string
 	Apps     []string
+	// Parts lists the parts of the project. It is empty if the project is one program, or Compose files describe it.
+	Parts []Part
 	// Data lists the files and folders of the project that are kept in a volume.
 	Data []string
 	// Bindings are the services of the project's own program.
@@ -251,7 +257,7 @@ type conversion struct {
 	*reader
 	project    *types.Project
 	services   []*service // sorted by name
-	program    *program   // nil if the Compose files describe everything
+	programs   []*program // empty if the Compose files describe everything
 	app        *Application
 	refusalErr error // the first setting that Compose would refuse when starting a service
 	// agentTemplates holds the values of variables in which the conversion itself has written {{name}}.
@@ -280,7 +286,7 @@ func (c *conversion) run() (*Application, error) {
 
 	c.orderBuilds()
 
-	if c.program != nil {
+	if len(c.programs) > 0 {
 		c.shareSecrets()
 	} else if web := c.findWebService(); web != nil {
 		c.chooseBalancer(web.ServiceConfig)
@@ -351,6 +357,7 @@ func (c *conversion) refuse(s *service, key string, reason i18n.Text) {
 // service is a service that becomes a component on its own machine.
 type service struct {
 	types.ServiceConfig
+	program                      *program // nil unless the service is a process of the project's own program
 	component, machine, instance string
 	replicas                     int
 	port                         int // the first port of the container, or 0

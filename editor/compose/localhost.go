@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
 
@@ -91,8 +92,7 @@ func (c *conversion) addServer(provided detect.Service, local detect.Local) stri
 
 // avoidServerPorts moves the program's port away from the ports at which it looks for its servers, unless the user
 // chose the port.
-func (c *conversion) avoidServerPorts() {
-	p := c.program
+func (c *conversion) avoidServerPorts(p *program) {
 	var taken []int
 	for _, s := range c.project.Services { // the order does not matter, because the list is only searched
 		for _, port := range s.Ports {
@@ -109,9 +109,7 @@ func (c *conversion) avoidServerPorts() {
 
 // relayServer lets the program reach a server on localhost, as it does on a developer's machine. The port is the one
 // that the Compose file publishes, or else the port in the code, or else the server's default port.
-func (c *conversion) relayServer(b *Binding) {
-	p := c.program
-
+func (c *conversion) relayServer(p *program, b *Binding) {
 	containerPort := portNumber(serverImages[b.Service].port)
 	port := containerPort
 	if b.Local != nil {
@@ -125,8 +123,8 @@ func (c *conversion) relayServer(b *Binding) {
 	}
 
 	address := fmt.Sprint("localhost:", port)
-	isRelayed := slices.ContainsFunc(c.app.Bindings, func(o Binding) bool {
-		return slices.Contains(o.Addresses, address)
+	isRelayed := slices.ContainsFunc(p.localhost, func(relay string) bool {
+		return strings.HasPrefix(relay, fmt.Sprint(port, ":"))
 	})
 	if port != int(p.Port) && !isRelayed {
 		b.Addresses = []string{address}

@@ -38,7 +38,7 @@ func componentName(service string) string {
 func (c *conversion) nameServices() {
 	taken := map[string]bool{
 		strings.ToLower(machineComponent): true,
-		strings.ToLower(ProgramComponent): c.program != nil,
+		strings.ToLower(ProgramComponent): len(c.programs) > 0,
 	}
 
 	unique := func(name string) string {
@@ -62,6 +62,7 @@ func (c *conversion) nameServices() {
 		component = unique(component)
 		c.services = append(c.services, &service{
 			ServiceConfig: c.project.Services[name],
+			program:       c.programOf(name),
 			component:     component,
 			machine:       unique(component + "Machine"),
 			keys:          map[string]string{},

@@ -20,18 +20,25 @@ const (
 )
 
 // withWebPorts returns the web service with its published ports. process is its line in the Procfile, if it has one.
-func (c *conversion) withWebPorts(s types.ServiceConfig, d *dockerfile, process instruction) types.ServiceConfig {
+func (c *conversion) withWebPorts(
+	p *program, s types.ServiceConfig, d *dockerfile, process instruction,
+) types.ServiceConfig {
 	ports := d.listeningPorts(process)
-	if c.source.Port != 0 {
-		ports = []string{strconv.Itoa(int(c.source.Port))}
+	chosen := c.source.Port
+	if len(c.programs) > 1 {
+		chosen = p.Project.Port
+	}
+
+	if chosen != 0 {
+		ports = []string{strconv.Itoa(int(chosen))}
 	}
 
 	usesUnsetPort := d.env["PORT"].line == 0 && portVariable.MatchString(d.entrypoint.text+d.command.text)
-	setsPortVariable := len(ports) == 0 || process.line > 0 || c.source.Port != 0 || usesUnsetPort
+	setsPortVariable := len(ports) == 0 || process.line > 0 || chosen != 0 || usesUnsetPort
 
 	if len(ports) == 0 {
 		ports = []string{strconv.Itoa(defaultPort)}
-		c.noteAt(Position{c.program.dockerfile, d.line}, "", Changed, "",
+		c.noteAt(Position{p.dockerfile, d.line}, "", Changed, "",
 			"no EXPOSE names a port, so the program gets "+
 				"PORT=%d, which is published; if it listens on another one, run roboconf init --port NUMBER",
 			defaultPort)

@@ -18,30 +18,31 @@ import (
 	"github.com/roboconf/workbench/model/packages"
 )
 
-// Program is the description of the project's own program.
+// Program is the description of the project's own program, or of one of its parts.
 type Program struct {
 	*detect.Description
 	Project *detect.Project
+	Part    detect.Part
 	// Dockerfile is the absolute path of the project's own Dockerfile, or "" to generate one. If it is set, only the
 	// services of the description are used.
 	Dockerfile string
 }
 
-// generatedFile is the name of a generated Dockerfile in the model.
-const generatedFile = "Dockerfile"
-
-// schemaFile is the name of the Dockerfile for the job that creates the tables.
-const schemaFile = generatedFile + "." + detect.SchemaProcess
+// GeneratedFile is the name of a generated Dockerfile in the model. The name of a part or of a job follows after a dot.
+const GeneratedFile = "Dockerfile"
 
 // program holds the state of a Program during a conversion.
 type program struct {
 	Program
+	dir        string // the absolute path of the build's context
 	dockerfile string // the name that notes use
 	// processes lists the names of the program's services, and web names the one that serves HTTP, if any.
 	processes []string
 	web       string
-	sqlFiles  map[string]string // the SQL file of each job; see Service.Loads
-	commands  map[string]string // the command of each process, if the Dockerfile is generated
+	// jobs lists the processes that must succeed before the others start, in their order.
+	jobs     []string
+	sqlFiles map[string]string // the SQL file of each job; see Service.Loads
+	commands map[string]string // the command of each process, if the Dockerfile is generated
 	// facets lists the facets that all processes import, and secrets the variables that the first process generates.
 	facets, secrets []string
 	// localhost holds the items of image.KeyLocalhost for all processes.
@@ -51,6 +52,14 @@ type program struct {
 }
 
 func (p *program) isGenerated() bool { return p.Dockerfile == "" }
+
+// generatedFile returns the name in the model of the Dockerfile that is generated for a process.
+func (p *program) generatedFile(process string) string {
+	if name := p.Part.ServiceName(process); name != detect.WebProcess || p.Part.Name != "" {
+		return GeneratedFile + "." + name
+	}
+	return GeneratedFile
+}
 
 // readProgram converts a project that has no Compose file. file is its Dockerfile, or "" to generate one.
 func readProgram(from Source, file, name string) (_ *Application, err error) {
@@ -71,11 +80,9 @@ func readProgram(from Source, file, name string) (_ *Application, err error) {
 		context = from.displayBase(dir)
 	}
 
-	p := &Program{Description: &detect.Description{}, Project: &detect.Project{}, Dockerfile: file}
-	if from.Describe != nil {
-		if p, err = from.Describe(file); err != nil {
-			return nil, err
-		}
+	programs, err := from.programs(file)
+	if err != nil {
+		return nil, err
 	}
 
 	r := &reader{source: from, dir: context, lines: &lineIndex{base: context}, missingVars: map[string]bool{}}
@@ -86,7 +93,7 @@ func readProgram(from Source, file, name string) (_ *Application, err error) {
 	}
 
 	c := newConversion(r, project, name)
-	if err := c.addProgram(*p); err != nil {
+	if err := c.addPrograms(programs); err != nil {
 		return nil, err
 	}
 
@@ -94,45 +101,45 @@ func readProgram(from Source, file, name string) (_ *Application, err error) {
 }
 
 // addProgram adds a service that builds the program, or one service for each line of its Procfile.
-func (c *conversion) addProgram(described Program) error {
-	p := &program{Program: described, commands: map[string]string{}}
-	c.program = p
-	c.avoidServerPorts()
+func (c *conversion) addProgram(p *program) error {
+	c.avoidServerPorts(p)
 
-	d, file, err := c.readDockerfile()
+	d, file, err := c.readDockerfile(p)
 	if err != nil {
 		return err
 	}
 
-	env := filepath.Join(c.dir, ".env")
+	env := filepath.Join(p.dir, ".env")
 	base := types.ServiceConfig{}
 	base.Restart = types.RestartPolicyAlways
-	base.EnvFiles = []types.EnvFile{{Path: env}}
-	base.Build = &types.BuildConfig{Context: c.dir, Dockerfile: escapeDollars(relativePath(c.dir, file))}
+	base.EnvFiles = c.dotenvFiles(p)
+	base.Build = &types.BuildConfig{Context: p.dir, Dockerfile: escapeDollars(relativePath(p.dir, file))}
 	base.Environment = types.MappingWithEquals{}
 	base.DependsOn = types.DependsOnConfig{}
-	c.setProgramVariables(&base)
+	c.setProgramVariables(p, &base)
 
-	if err := c.bindServices(&base); err != nil {
+	if err := c.bindServices(p, &base); err != nil {
 		return err
 	}
 
-	c.app.Data = p.Data
+	for _, name := range p.Data {
+		c.addData(p, name)
+	}
 
 	for _, v := range p.Volumes() {
 		base.Volumes = append(base.Volumes, types.ServiceVolumeConfig{
 			Type:   types.VolumeTypeVolume,
-			Source: v.Name,
+			Source: p.Part.VolumeName(v.Name),
 			Target: escapeDollars(v.Dir),
 		})
 	}
 
-	processes, err := c.readProcesses()
+	processes, err := c.readProcesses(p)
 	if err != nil {
 		return err
 	}
 
-	c.addProcesses(base, d, processes)
+	c.addProcesses(p, base, d, processes)
 
 	if !isFile(env) && findEnvSample(env) != "" {
 		c.note("", Changed, "", "the program gets the variables of .env, which is missing; %s", c.missingEnvAdvice(env))
@@ -143,7 +150,7 @@ func (c *conversion) addProgram(described Program) error {
 		if f.Urgent {
 			fate = ToDo
 		}
-		c.noteAt(Position(f.At), "", fate, "", "%s", f.Text)
+		c.noteAt(Position(p.Part.Locate(f.At)), "", fate, "", "%s", f.Text)
 	}
 
 	return nil
@@ -151,17 +158,16 @@ func (c *conversion) addProgram(described Program) error {
 
 // readDockerfile returns the program's parsed Dockerfile and its path. A generated Dockerfile is added to the files of
 // the application.
-func (c *conversion) readDockerfile() (d *dockerfile, file string, err error) {
-	p := c.program
+func (c *conversion) readDockerfile(p *program) (d *dockerfile, file string, err error) {
 	text := ""
 	file = p.Dockerfile
 	if p.isGenerated() {
-		file = filepath.Join(c.source.Model, generatedFile)
+		name := p.generatedFile(detect.WebProcess)
+		file = filepath.Join(c.source.Model, name)
 		text, err = p.Description.Dockerfile()
-		c.addFile(generatedFile, text)
-		c.app.Language = strings.Join(p.Summary, ", ")
-		c.app.Apps = p.Project.Apps
-		c.app.Sources = append(c.app.Sources, p.Project.Manifest)
+		c.addFile(name, text)
+		c.app.Language = cmp.Or(c.app.Language, strings.Join(p.Summary, ", "))
+		c.app.Sources = append(c.app.Sources, p.Part.Path(p.Project.Manifest))
 	} else {
 		text, err = readText(file)
 		c.lines.addFile(file, "", false)
@@ -196,10 +202,8 @@ type process struct {
 }
 
 // readProcesses returns the lines of the Procfile, and the processes that the description adds.
-func (c *conversion) readProcesses() (processes []process, err error) {
-	p := c.program
-
-	file := filepath.Join(c.dir, packages.Procfile)
+func (c *conversion) readProcesses(p *program) (processes []process, err error) {
+	file := filepath.Join(p.dir, packages.Procfile)
 	c.source.willRead(file)
 
 	text := ""
@@ -250,9 +254,7 @@ var (
 )
 
 // addProcesses adds a service for each process, as a copy of base.
-func (c *conversion) addProcesses(base types.ServiceConfig, d *dockerfile, processes []process) {
-	p := c.program
-
+func (c *conversion) addProcesses(p *program, base types.ServiceConfig, d *dockerfile, processes []process) {
 	isRelease := func(other process) bool { return other.name == detect.ReleaseProcess }
 	if at := slices.IndexFunc(processes, isRelease); at >= 0 {
 		processes = slices.Concat(processes[at:at+1], processes[:at], processes[at+1:])
@@ -267,8 +269,8 @@ func (c *conversion) addProcesses(base types.ServiceConfig, d *dockerfile, proce
 		s := base
 		s.Environment = maps.Clone(base.Environment)
 		s.DependsOn = maps.Clone(base.DependsOn)
-		s.Name = c.freeServiceName(proc.name)
-		c.setCommand(&s, d, proc.command)
+		s.Name = c.freeServiceName(p.serviceName(proc))
+		p.setCommand(&s, d, proc.command)
 
 		if p.isGenerated() {
 			_, server, _ := strings.Cut(p.Start, " && exec ") // the commands before it only prepare the server
@@ -285,8 +287,8 @@ func (c *conversion) addProcesses(base types.ServiceConfig, d *dockerfile, proce
 		switch {
 		case proc.sqlFile != "":
 			s.Build = &types.BuildConfig{
-				Context:    c.dir,
-				Dockerfile: escapeDollars(relativePath(c.dir, filepath.Join(c.source.Model, schemaFile))),
+				Context:    p.dir,
+				Dockerfile: escapeDollars(relativePath(p.dir, filepath.Join(c.source.Model, p.generatedFile(proc.name)))),
 			}
 
 			s.Environment = proc.variables
@@ -304,7 +306,8 @@ func (c *conversion) addProcesses(base types.ServiceConfig, d *dockerfile, proce
 			p.web = s.Name
 
 		case proc.name == detect.WebProcess:
-			s = c.withWebPorts(s, d, instruction{proc.command, proc.at.Line})
+			s = c.withWebPorts(p, s, d, instruction{proc.command, proc.at.Line})
+			p.web = s.Name
 
 		case proc.name == detect.ReleaseProcess:
 			s.Restart = ""
@@ -317,16 +320,24 @@ func (c *conversion) addProcesses(base types.ServiceConfig, d *dockerfile, proce
 			s.Scale = new(0)
 			c.noteAt(proc.at, s.Name, Changed, "",
 				"it is not started, because it needs a terminal; run it with: roboconf exec %s -- %s",
-				detect.WebProcess, proc.command)
+				p.Part.ServiceName(detect.WebProcess), proc.command)
 		}
 
 		p.processes = append(p.processes, s.Name)
 		c.project.Services[s.Name] = s
 
-		if proc.name == detect.WebProcess {
-			c.chooseBalancer(s)
+		if release == s.Name {
+			p.jobs = append(p.jobs, s.Name)
 		}
 	}
+}
+
+// serviceName returns the name that the service of a process should get. The main process of a part has the part's name.
+func (p *program) serviceName(proc process) string {
+	if p.Worker && proc.command == "" && proc.sqlFile == "" {
+		return cmp.Or(p.Part.Name, proc.name)
+	}
+	return p.Part.ServiceName(proc.name)
 }
 
 // freeServiceName returns name, prefixed with "app-" until no service has that name.
@@ -338,13 +349,13 @@ func (c *conversion) freeServiceName(name string) string {
 }
 
 // setCommand makes a service run a command line. It clears an entry point that would not run the command.
-func (c *conversion) setCommand(s *types.ServiceConfig, d *dockerfile, line string) {
+func (p *program) setCommand(s *types.ServiceConfig, d *dockerfile, line string) {
 	switch {
 	case line == "":
 		return
 	case !shellSyntax.MatchString(line):
 		s.Command = []string{lineMark, line}
-	case c.program.isGenerated():
+	case p.isGenerated():
 		for _, word := range detect.Command(line) {
 			s.Command = append(s.Command, escapeDollars(word))
 		}
@@ -357,17 +368,12 @@ func (c *conversion) setCommand(s *types.ServiceConfig, d *dockerfile, line stri
 	}
 }
 
-// isProcess reports whether a service is a process of the program.
-func (c *conversion) isProcess(s *service) bool {
-	return c.program != nil && slices.Contains(c.program.processes, s.Name)
-}
-
 // convertGenerated sets the keys of a process whose Dockerfile is generated.
 func (c *conversion) convertGenerated(s *service) {
 	s.setKey(image.KeyBuildFiles, "git")
 	s.setKey(image.KeyBuildMirrors, "true")
-	if s.Name == c.program.web {
-		s.setKey(image.KeyWeb, strconv.Itoa(int(c.program.Port)))
-		s.setNonEmpty(image.KeyWebHost, c.program.Host)
+	if s.Name == s.program.web {
+		s.setKey(image.KeyWeb, strconv.Itoa(int(s.program.Port)))
+		s.setNonEmpty(image.KeyWebHost, s.program.Host)
 	}
 }

@@ -167,7 +167,7 @@ func (c *conversion) convertEnvironment(s *service) {
 			c.markNotesLocal(len(c.app.Notes) - 1)
 		}
 
-		keepsDotenv := c.source.DotenvEverywhere || (c.program != nil && c.program.KeepsDotenv)
+		keepsDotenv := c.source.DotenvEverywhere || (s.program != nil && s.program.KeepsDotenv)
 		if filepath.Base(onDisk) == ".env" && !keepsDotenv {
 			name = image.Lab + name
 		}

@@ -36,12 +36,10 @@ func (c *conversion) generateFiles() {
 	graph := "# What all machines have in common.\n" + machineComponent + " {\n\tinstaller: target;\n}\n"
 	instances := ""
 
-	shared := c.program != nil &&
-		(c.program.isGenerated() || len(c.program.facets) > 0 || c.source.Shared)
-	if shared {
+	if slices.ContainsFunc(c.services, c.extendsProgram) {
 		graph += "\n# What the processes of the program have in common.\n" +
 			ProgramComponent + " {\n\tinstaller: script;\n"
-		if facets := c.program.facets; len(facets) > 0 {
+		if facets := c.programFacets(); len(facets) > 0 {
 			graph += "\timports: " + strings.Join(facets, ".*, ") + ".*;\n"
 		}
 		graph += "}\n"
@@ -54,7 +52,7 @@ func (c *conversion) generateFiles() {
 			instances += instance
 		}
 
-		graph += s.componentDefinitions(shared && c.isProcess(s))
+		graph += s.componentDefinitions(c.extendsProgram(s))
 		instances += s.instanceDefinitions()
 		c.addFile("graph/"+s.component+"/"+load.RecipeFile, c.recipeText(s))
 
@@ -72,10 +70,10 @@ func (c *conversion) generateFiles() {
 			Mounts:    s.mounts,
 		})
 
-		if c.program != nil {
+		if s.program != nil {
 			added := &c.app.Services[len(c.app.Services)-1]
-			added.Command = c.program.commands[s.Name]
-			added.Loads = c.program.sqlFiles[s.Name]
+			added.Command = s.program.commands[s.Name]
+			added.Loads = s.program.sqlFiles[s.Name]
 		}
 	}
 

@@ -47,6 +47,10 @@ type Description struct {
 	Start string
 	// Worker is set if the program serves no HTTP.
 	Worker bool
+	// HasPages is set for static pages, and for the JavaScript frameworks that render pages.
+	HasPages bool
+	// PagesDir is the folder of the static pages, or "" for any other program. The build may create it.
+	PagesDir string
 	// Port is the value of PORT. It defaults to DefaultPort.
 	Port uint16
 	// Host is the host name under which the program answers, if it refuses 127.0.0.1.

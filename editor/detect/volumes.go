@@ -54,9 +54,10 @@ func (d *Description) volumeName(dir string, folders []string) string {
 
 var notInVolume = regexp.MustCompile(`[^a-z0-9]+`)
 
-func plainVolumeName(dir string) string {
-	return "data-" + notInVolume.ReplaceAllString(strings.ToLower(dir), "-")
-}
+func plainVolumeName(dir string) string { return "data-" + plainName(dir) }
+
+// plainName returns a path with only lower-case letters, digits and dashes.
+func plainName(dir string) string { return notInVolume.ReplaceAllString(strings.ToLower(dir), "-") }
 
 // warnOfSharedVolumes reports the folders to which an existing model gives the same volume.
 func (p *Project) warnOfSharedVolumes(d *Description) {

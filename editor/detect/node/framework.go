@@ -343,3 +343,9 @@ func (p *project) detectAngular(m *manifest) framework {
 
 	return framework{}
 }
+
+// rendersPages reports whether a package has a framework that renders pages on its server.
+func (p *project) rendersPages(m *manifest) bool {
+	return m.findDependency("next", "nuxt", "astro", "@sveltejs/kit", "@remix-run/dev", "@react-router/dev",
+		"@tanstack/react-start", "@tanstack/solid-start", "@solidjs/start", "@angular/ssr") != ""
+}

@@ -69,6 +69,7 @@ func describe(files *detect.Project) *detect.Description {
 	}
 
 	d.Summary = append(summary, d.Summary...)
+	d.HasPages = d.HasPages || p.rendersPages(p.app)
 	return d
 }
 

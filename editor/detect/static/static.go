@@ -102,6 +102,8 @@ func (s Site) Describe(p *detect.Project) *detect.Description {
 		Start: `sed "s/@PORT@/$PORT/" ` + configFile + " >/tmp/nginx.conf && exec nginx -e stderr -c /tmp/nginx.conf",
 		// Only an image provides a server for the pages.
 		Installs: true,
+		HasPages: true,
+		PagesDir: s.Dir,
 	}
 
 	pages := detect.Copy(s.Dir, ".")
