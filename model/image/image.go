@@ -35,6 +35,7 @@ const (
 	KeyBuildSecret  = "build.secret."
 	KeyBuildContext = "build.context."
 	KeyBuildFiles   = "build.files"
+	KeyBuildWithout = "build.without"
 	KeyBuildMirrors = "build.mirrors"
 	KeyBuildBuilder = "build.builder"
 	KeyPlatform     = "platform"

@@ -35,6 +35,7 @@ func Keys() []properties.Key {
 		key(KeyBuildSecret, prefixedType(FromFile, FromVariable)),
 		key(KeyBuildContext, nil), key(KeyPlatform, wordType),
 		key(KeyBuildFiles, properties.Choice(FilesDocker, FilesGit, FilesProject)),
+		key(KeyBuildWithout, nil),
 		key(KeyBuildMirrors, properties.Bool),
 		key(KeyBuildBuilder, properties.Choice(BuilderDockerfile, BuilderRailpack, BuilderPack)),
 		key(KeyEntrypoint, commandType), key(KeyCommand, commandType),

@@ -74,6 +74,8 @@ func (c *component) readImage() (needs []imageDependency) {
 		c.hidePrivateFiles()
 	}
 
+	c.hideExcludedPaths()
+
 	for _, name := range c.listValue(image.KeyBuildPass) {
 		if value, set := c.lookupVariable(name); set {
 			c.build.Args[name] = value
@@ -93,6 +95,18 @@ func (c *component) readImage() (needs []imageDependency) {
 	}
 
 	return append(needs, c.readContexts()...)
+}
+
+// hideExcludedPaths keeps the paths of image.KeyBuildWithout out of the build.
+func (c *component) hideExcludedPaths() {
+	for _, name := range c.listValue(image.KeyBuildWithout) {
+		if !filepath.IsLocal(name) || filepath.Clean(name) == "." {
+			c.addProblem(image.KeyBuildWithout, "%s is not a path inside the context of the build", name)
+			continue
+		}
+
+		c.build.Hidden = append(c.build.Hidden, filepath.Join(c.build.Context, name))
+	}
 }
 
 // builderOf returns the component that builds the image with the given name, or "" if there is none.
