@@ -40,7 +40,7 @@ var markers = map[string]marker{
 	"revisions of secrets":         {"*.go", `"\.revisions-#"`},
 	"a [class]":                    {"course/class/*.go", `const Format = #$`},
 	"kits":                         {"*/kitfile/*.go", `const Format = #$`},
-	"what `init` generated":        {"*/scaffold/*.go", `baselineFormat = (1, )?#$`},
+	"what `init` generated":        {"*/scaffold/*.go", `(baseline|parts)Format = (., )*#$`},
 	"sites and routes of that":     {"runtime/platform/container/*.go", `siteFormat = #$`},
 	"what the proxy of one server": {"runtime/deployment/*.go", `servedFormat = #$`},
 }

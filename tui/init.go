@@ -25,6 +25,14 @@ type Projects struct {
 // InitChoices contains the user's answers to questions that the files of a project leave open.
 type InitChoices struct{ App, Start string }
 
+// Apps returns the chosen program as a list, which is empty if none was chosen.
+func (c InitChoices) Apps() []string {
+	if c.App == "" {
+		return nil
+	}
+	return []string{c.App}
+}
+
 // InitPlan is what roboconf init would write.
 type InitPlan struct {
 	// Root is the folder of the project. New reports whether it has no model yet, and Changed whether the model would

@@ -39,7 +39,7 @@ func sitAtFiles(t *testing.T, lang diag.Language, files map[string]string) *driv
 		Offered:    p.dir,
 		LacksModel: func(dir string) bool { return workspace.ModelOf(dir) == dir },
 		Plan: func(ctx context.Context, _ string, chosen tui.InitChoices) (tui.InitPlan, error) {
-			plan, err := scaffold.PlanInit(ctx, p.dir, scaffold.InitOptions{App: chosen.App, Start: chosen.Start})
+			plan, err := scaffold.PlanInit(ctx, p.dir, scaffold.InitOptions{Apps: chosen.Apps(), Start: chosen.Start})
 			if err != nil {
 				_, unknown := errors.AsType[*detect.NoStartError](err)
 				return tui.InitPlan{LacksStart: unknown}, err

@@ -22,7 +22,8 @@ const (
 	// The path is relative to the model.
 	baselineFile = config.InitRecord
 	// Format 1 predates the detection of programs. Such a model keeps its meaning until the user makes further choices.
-	plainFormat, baselineFormat = 1, 2
+	// Format 3 is only written for a project with parts, whose model earlier versions would generate differently.
+	plainFormat, programFormat, partsFormat = 1, 2, 3
 )
 
 // baseline is the content of baselineFile.
@@ -36,8 +37,10 @@ type baseline struct {
 	ShellFiles []string `json:"shellFiles,omitempty"`
 	Port       uint16   `json:"port,omitempty"`
 	App        string   `json:"app,omitempty"`
-	Start      string   `json:"start,omitempty"`
-	Keep       []string `json:"keep,omitempty"`
+	// Parts lists the parts that the user chose, if there are several. A single choice is in App.
+	Parts []string `json:"parts,omitempty"`
+	Start string   `json:"start,omitempty"`
+	Keep  []string `json:"keep,omitempty"`
 	// Balancer is chosen only once, because changing it closes the port for a moment.
 	Balancer compose.Balancer `json:"balancer,omitempty"`
 	// Balanced is the service that is behind the balancer.
@@ -80,9 +83,9 @@ func readBaseline(model string) (b baseline, err error) {
 		return b, err
 	}
 
-	if err = json.Unmarshal(data, &b); b.Format > baselineFormat {
+	if err = json.Unmarshal(data, &b); b.Format > partsFormat {
 		return b, i18n.Errorf("read %s: it has format %d, and this version reads %d; upgrade roboconf",
-			file, b.Format, baselineFormat)
+			file, b.Format, partsFormat)
 	}
 
 	for name := range b.Files { // any order: the error is the same
@@ -120,6 +123,10 @@ func (b baseline) fileTexts() map[string]string {
 
 // setFiles records the generated files of an application.
 func (b *baseline) setFiles(app *compose.Application) {
+	if len(app.Parts) > 0 {
+		b.Format = partsFormat
+	}
+
 	b.Files = map[string][]string{}
 	for _, f := range app.Files {
 		b.Files[f.Name] = strings.Split(f.Text, "\n")
@@ -184,7 +191,6 @@ func (b baseline) withOptions(root string, o InitOptions) (baseline, error) {
 	}
 
 	b.Port = cmp.Or(o.Port, b.Port)
-	b.App = cmp.Or(o.App, b.App)
 	b.Start = cmp.Or(o.Start, b.Start)
 	b.Keep = union(b.Keep, o.Keep)
 
@@ -194,7 +200,7 @@ func (b baseline) withOptions(root string, o InitOptions) (baseline, error) {
 
 	hasNewChoices := len(o.From)+len(o.Needs) > 0
 	if b.Format != plainFormat || hasNewChoices || compose.Find(root) == "" {
-		b.Format = baselineFormat
+		b.Format = max(b.Format, programFormat)
 	}
 
 	if len(o.Needs) > 0 {
@@ -207,7 +213,10 @@ func (b baseline) withOptions(root string, o InitOptions) (baseline, error) {
 
 	if len(o.From) > 0 {
 		b.From = nil
-		b.App = o.App
+	}
+
+	if len(o.From) > 0 || len(o.Apps) > 0 {
+		b.chooseApps(o.Apps)
 	}
 
 	for _, file := range o.From {
@@ -234,6 +243,19 @@ func (b baseline) withOptions(root string, o InitOptions) (baseline, error) {
 		return b, err
 	}
 	return b.withListing(root, listing)
+}
+
+// chooseApps records the programs or parts that the user wants to run.
+func (b *baseline) chooseApps(names []string) {
+	b.App = ""
+	b.Parts = nil
+
+	if len(names) == 1 {
+		b.App = names[0]
+	} else if len(names) > 1 {
+		b.Parts = names
+		b.From = nil
+	}
 }
 
 // union returns the items of all lists, sorted and without duplicates.

@@ -14,16 +14,52 @@ import (
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/detect/all"
+	"github.com/roboconf/workbench/editor/detect/parts"
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/gitfiles"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/packages"
 )
 
-// Find returns the file that marks a folder as a project: a Compose file, a Dockerfile, a manifest or a Procfile. It
-// returns "" if there is none. Source files alone do not count, because any folder may contain some.
+// Find returns the file that marks a folder as a project: a Compose file, a Dockerfile, a manifest, a Procfile, or the
+// manifest of one of its parts. It returns "" if there is none. Source files alone do not count, because any folder may
+// contain some.
 func Find(dir string) string {
-	return cmp.Or(compose.Find(dir), edit.FindManifest(os.DirFS(dir), false))
+	if name := cmp.Or(compose.Find(dir), edit.FindManifest(os.DirFS(dir), false)); name != "" {
+		return name
+	}
+	return findPart(dir)
+}
+
+// findPart returns the manifest in the first subfolder that is named like a part, such as backend. Outside of the root
+// of a git repository, there must be two such folders, because a folder of unrelated projects may have one by chance.
+func findPart(dir string) string {
+	var manifests []string
+	entries, _ := os.ReadDir(dir) // an unreadable folder is no project
+	for _, e := range entries {
+		sub := filepath.Join(dir, e.Name())
+		if !e.IsDir() || !parts.IsUsualName(e.Name()) || exists(filepath.Join(sub, ".git")) {
+			continue
+		}
+
+		if exists(filepath.Join(sub, workspace.ModelFolder)) {
+			return "" // the user has made it a project of its own
+		}
+
+		if name := edit.FindManifest(os.DirFS(sub), false); name != "" {
+			manifests = append(manifests, e.Name()+"/"+name)
+		}
+	}
+
+	if len(manifests) > 1 || (len(manifests) == 1 && exists(filepath.Join(dir, ".git"))) {
+		return manifests[0]
+	}
+
+	return ""
+}
+
+func exists(name string) bool {
+	_, err := os.Lstat(name)
+	return err == nil
 }
 
 // FindSource is like Find, but looks for source files such as app.py or index.html.
@@ -53,6 +89,7 @@ func (b baseline) convert(ctx context.Context, root string, source compose.Sourc
 	source.FixedPorts = !b.PortRanges
 	source.DotenvEverywhere = !b.LabDotenv
 	source.RedisDumpsOnly = !b.AppendOnly
+	source.PrefersParts = len(b.Parts) > 0
 	source.EarlierModel = !b.Whole
 
 	names := b.From
@@ -76,60 +113,29 @@ func (b baseline) convert(ctx context.Context, root string, source compose.Sourc
 	}
 
 	choseComposeFile := len(b.From) > 0 && len(names) > 0 && !compose.IsDockerfile(names[0])
+	d := &detection{baseline: b, root: root, manifest: manifest}
 	if b.Format != plainFormat && !choseComposeFile {
-		source.Describe = func(dockerfile string) (*compose.Program, error) {
-			return b.detectProgram(ctx, root, manifest, dockerfile)
-		}
+		source.Parts = func(dockerfile string) ([]*compose.Program, error) { return d.findParts(ctx, dockerfile) }
+		source.Describe = d.findProgram
 	}
 
 	app, err := compose.ReadFrom(ctx, source, b.Name)
 	if errors.Is(err, detect.ErrNoProgram) {
 		return nil, noProgramError(root)
 	}
-
-	return app, err
-}
-
-// detectProgram detects the program of a project. If the project has a Dockerfile, it only detects the services that
-// the program needs.
-func (b baseline) detectProgram(ctx context.Context, root, manifest, dockerfile string) (*compose.Program, error) {
-	files, err := gitfiles.Files(ctx, root, workspace.ModelFolder)
-	if err != nil && dockerfile == "" { // the project's own Dockerfile has no such limits
+	if err != nil {
 		return nil, err
 	}
 
-	names := make([]string, len(files))
-	for n, f := range files {
-		names[n] = f.Name
+	if !d.hasRun && !choseComposeFile {
+		d.notePartsWithoutService(ctx, app)
 	}
 
-	choices := detect.Choices{
-		Manifest: manifest,
-		App:      b.App,
-		Start:    b.Start,
-		Keep:     b.Keep,
-		Port:     b.Port,
-		Needs:    b.Needs,
-		Local:    b.Local,
+	for _, f := range d.leftOut {
+		app.AddFinding(f)
 	}
 
-	choices.Debian = b.debianRelease()
-	choices.Volumes = b.volumeNames()
-	choices.EarlierModel = !b.Whole
-	p := &compose.Program{Project: detect.NewProject(os.DirFS(root), names, choices), Dockerfile: dockerfile}
-	p.Project.OnRead = b.onDetectionRead
-
-	if dockerfile != "" {
-		p.Description = detect.Services(all.Languages(), p.Project)
-		return p, nil
-	}
-
-	p.Description, err = detect.Describe(all.Languages(), p.Project)
-	if _, unknown := errors.AsType[*detect.NoStartError](err); unknown {
-		err = i18n.Errorf("%w; add a Procfile with the line web: COMMAND, or run: roboconf init --start COMMAND", err)
-	}
-
-	return p, err
+	return app, nil
 }
 
 // maxCandidates is the maximum number of files or folders that an error suggests.

@@ -26,8 +26,10 @@ type InitOptions struct {
 	From []string
 	// Port is passed on as compose.Source.Port.
 	Port uint16
-	// App, Start and Keep are passed on in detect.Choices. Needs is parsed by detect.ParseNeeds.
-	App, Start  string
+	// Apps names the programs or parts to run.
+	Apps []string
+	// Start and Keep are passed on in detect.Choices. Needs is parsed by detect.ParseNeeds.
+	Start       string
 	Keep, Needs []string
 	// Balancer is parsed by compose.ParseBalancer.
 	Balancer string
@@ -143,7 +145,7 @@ func (o InitOptions) checkApplied(app *compose.Application) error {
 	isProgram := app.Language != "" || slices.ContainsFunc(app.Sources, compose.IsDockerfile)
 	balancer, _ := compose.ParseBalancer(o.Balancer) // the baseline has checked it
 	balancerIgnored := balancer != compose.NoBalancer && balancer != app.Balancer
-	hasDockerfileOptions := o.Start+o.App != "" || len(o.Keep) > 0
+	hasDockerfileOptions := o.Start != "" || len(o.Keep) > 0 || (len(o.Apps) > 0 && len(app.Parts) == 0)
 
 	switch {
 	case balancerIgnored && !isProgram:

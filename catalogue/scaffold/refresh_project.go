@@ -22,7 +22,7 @@ func recipeFile(component string) string { return path.Join("graph", component, 
 // refreshProject converts the project again, and drafts the changes to its model.
 func (r *refresh) refreshProject(ctx context.Context) error {
 	old, err := readBaseline(r.model)
-	if old.Format > baselineFormat {
+	if old.Format > partsFormat {
 		return r.leaveOutdated(i18n.Textf("the model is not updated from your files: %s", err))
 	}
 	if err != nil {
@@ -120,7 +120,8 @@ func (r *refresh) draftFiles(changes []Change) error {
 
 // isDetached reports whether the model has replaced the files from which it was converted.
 func (b baseline) isDetached(root string) bool {
-	return len(b.From)+len(b.listed) == 0 && !b.hasGeneratedDockerfile() && compose.FindUsual(root) == ""
+	isDetected := b.hasGeneratedDockerfile() || b.Format == partsFormat
+	return len(b.From)+len(b.listed) == 0 && !isDetected && compose.FindUsual(root) == ""
 }
 
 func (b baseline) hasGeneratedDockerfile() bool { return b.Files["Dockerfile"] != nil }

@@ -367,7 +367,7 @@ func TestOtherSourcesAreNotDeployedSilently(t *testing.T) {
 }
 
 func TestModelsOfReleasedVersions(t *testing.T) {
-	for _, format := range []int{plainFormat, baselineFormat} {
+	for _, format := range []int{plainFormat, programFormat} {
 		const tool = "  tool: {image: x, profiles: [tools]}\n  mail: {image: x, profiles: [mail]}\nvolumes:"
 		text := strings.Replace(shopCompose, "\nvolumes:", "\n"+tool, 1)
 		shell := shellWith(variables{"COMPOSE_PROFILES": "tools"})
@@ -395,10 +395,10 @@ func TestAnUpgradeAloneChangesNoModel(t *testing.T) {
 	p.replace(webRecipe, "aliases = web", "aliases = old")
 	p.replace(initRecord, "aliases = web", "aliases = old")
 
-	p.forgetInputs(baselineFormat)
+	p.forgetInputs(programFormat)
 	p.wantOutdated("update it once with: roboconf init")
 
-	p.forgetInputs(baselineFormat + 1)
+	p.forgetInputs(partsFormat + 1)
 	p.wantOutdated("upgrade roboconf")
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"unicode/utf8"
 
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/text"
@@ -51,8 +52,7 @@ func Summary(app *compose.Application) []i18n.Text {
 
 	_ = w.Flush() // a builder does not fail
 
-	title := i18n.Textf("%s, from %s:", app.Name, i18n.Join(" and ", i18n.RawAll(app.Sources)...))
-	lines := []i18n.Text{i18n.Join(" ", title, translatedTools(app))}
+	lines := titleLines(app)
 	for n, row := range strings.Split(b.String(), "\n")[:len(lastColumn)] {
 		if lastColumn[n] == "" {
 			row = strings.TrimRight(row, " ")
@@ -86,10 +86,35 @@ func Summary(app *compose.Application) []i18n.Text {
 	return append(lines, Findings(app)...)
 }
 
-// translatedTools returns the application's language and tools as a translatable list.
-func translatedTools(app *compose.Application) i18n.Text {
+// titleLines returns the lines that name the application, and the files and languages of its parts.
+func titleLines(app *compose.Application) []i18n.Text {
+	if len(app.Parts) < 2 {
+		title := i18n.Textf("%s, from %s:", app.Name, i18n.Join(" and ", i18n.RawAll(app.Sources)...))
+		return []i18n.Text{i18n.Join(" ", title, translatedTools(app.Language))}
+	}
+
+	width := 0
+	for _, p := range app.Parts {
+		width = max(width, utf8.RuneCountInString(p.Folder)+1)
+	}
+
+	lines := []i18n.Text{i18n.Textf("%s has %d parts:", app.Name, len(app.Parts))}
+	for _, p := range app.Parts {
+		folder := i18n.Raw(fmt.Sprintf("  %-*s", width, p.Folder+"/"))
+		lines = append(lines, i18n.Join("  ", folder, cmp.Or(translatedTools(p.Language), "its own Dockerfile")))
+	}
+
+	if compose.IsYAML(app.Sources[0]) {
+		return append(lines, i18n.Textf("Services, including those of %s:", app.Sources[0]))
+	}
+
+	return append(lines, "Services:")
+}
+
+// translatedTools returns a language and its tools as a translatable list.
+func translatedTools(language string) i18n.Text {
 	var tools []i18n.Text
-	for name := range strings.SplitSeq(app.Language, ", ") { // as the Dockerfile stores them
+	for name := range strings.SplitSeq(language, ", ") { // as the Dockerfile stores them
 		tools = append(tools, locale.Restore(name))
 	}
 	return i18n.Join(", ", tools...)

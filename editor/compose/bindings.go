@@ -109,8 +109,8 @@ func (c *conversion) providedService(s types.ServiceConfig) detect.Service {
 	return provided
 }
 
-// addMissingProgram adds the project's program if the Compose files contain only its servers, as is common.
-func (c *conversion) addMissingProgram() error {
+// hasOnlyServers reports whether the Compose files contain the servers of a program, but not the program.
+func (c *conversion) hasOnlyServers() bool {
 	hasServer := false
 	for _, s := range c.project.Services { // the order does not affect the result
 		mountsCode := slices.ContainsFunc(s.Volumes, func(v types.ServiceVolumeConfig) bool {
@@ -119,13 +119,18 @@ func (c *conversion) addMissingProgram() error {
 		isServer := c.providedService(s) != ""
 		mayBeProgram := !isServer && (mountsCode || !isDeveloperTool(c.resolveVariables(s.Image)))
 		if s.Build != nil || mayBeProgram {
-			return nil
+			return false
 		}
 
 		hasServer = hasServer || isServer
 	}
 
-	if !hasServer || c.source.Describe == nil {
+	return hasServer
+}
+
+// addMissingProgram adds the project's programs if the Compose files contain only their servers, as is common.
+func (c *conversion) addMissingProgram() error {
+	if !c.hasOnlyServers() || c.source.Describe == nil {
 		return nil
 	}
 

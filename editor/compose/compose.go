@@ -74,6 +74,8 @@ type Source struct {
 	// parts, or its only part in a subfolder: servers first, and front ends last. If it is nil or returns no program,
 	// Describe is called.
 	Parts func(dockerfile string) ([]*Program, error)
+	// PrefersParts means that the user has chosen parts. Compose files that describe more than servers are then not used.
+	PrefersParts bool
 	// Shared generates ProgramComponent even if the program needs no service.
 	Shared bool
 	// Balancer is the balancer for the web service.
@@ -241,6 +243,11 @@ func ReadFrom(ctx context.Context, from Source, name string) (*Application, erro
 	}
 
 	c := newConversion(r, project, name)
+	if from.PrefersParts && !c.hasOnlyServers() {
+		from.Files = nil
+		return readProgram(from, "", name)
+	}
+
 	c.noteUnreadFiles()
 	c.noteVariables()
 	c.markNotesLocal(0)

@@ -172,3 +172,13 @@ func (c *conversion) programFacets() (facets []string) {
 
 	return facets
 }
+
+// AddFinding adds a finding about the project to the notes.
+func (a *Application) AddFinding(f detect.Finding) {
+	note := Note{Fate: Left, Text: f.Text.String(), At: Position(f.At), reason: f.Text}
+	if f.Urgent {
+		note.Fate = ToDo
+	}
+
+	a.Notes = append(a.Notes, note)
+}

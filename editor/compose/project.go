@@ -371,6 +371,7 @@ func (p *program) setCommand(s *types.ServiceConfig, d *dockerfile, line string)
 // convertGenerated sets the keys of a process whose Dockerfile is generated.
 func (c *conversion) convertGenerated(s *service) {
 	s.setKey(image.KeyBuildFiles, "git")
+	s.setNonEmpty(image.KeyBuildWithout, escapeDollars(formatList(s.program.Part.Excluded)))
 	s.setKey(image.KeyBuildMirrors, "true")
 	if s.Name == s.program.web {
 		s.setKey(image.KeyWeb, strconv.Itoa(int(s.program.Port)))

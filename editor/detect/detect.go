@@ -105,6 +105,8 @@ type Choices struct {
 	// Volumes holds the volume names of an existing model, keyed by their folder in the container. These names are
 	// kept.
 	Volumes map[string]string
+	// IsPart is set if the project is one of the parts of a repository.
+	IsPart bool
 	// EarlierModel is set for a model that version 0.4 or older created. It keeps its meaning, so what a new model
 	// would gain, such as a worker, is only a finding.
 	EarlierModel bool

@@ -126,6 +126,15 @@ func AsAppUser() Step {
 // AsBuilder prepares a stage that only builds. The steps after it run in AppDir as root, so they can use RunCached.
 func AsBuilder() Step { return Steps(Run(Line("useradd %s", AppUser)), Workdir(AppDir)) }
 
+// GiveToAppUser creates a folder outside of AppDir that AppUser can write to. It belongs after AsAppUser.
+func GiveToAppUser(dir string) Step {
+	return Steps(
+		instruction("USER root"),
+		Run(Line("install -d -o %s -g %s %s", AppUser, AppUser, dir)),
+		instruction("USER %s", AppUser),
+	)
+}
+
 // StopSignal sets the signal that asks the program to stop.
 func StopSignal(name string) Step { return instruction("STOPSIGNAL %s", name) }
 

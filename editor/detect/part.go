@@ -1,6 +1,10 @@
 package detect
 
-import "path"
+import (
+	"path"
+	"slices"
+	"strings"
+)
 
 // Role is what a part does in its application.
 type Role int
@@ -35,7 +39,7 @@ type Part struct {
 	Dir string
 	// Folder contains the part's own code. It is below Dir for a member of a workspace, and equal to Dir otherwise.
 	Folder string
-	// Excluded lists the folders of other parts below Dir, relative to it. The build does not get their code.
+	// Excluded lists the folders below Dir that have the code of other parts, relative to it. The build does not get them.
 	Excluded []string
 }
 
@@ -68,4 +72,34 @@ func (p Part) VolumeName(name string) string {
 		return name
 	}
 	return plainName(p.Dir) + "-" + name
+}
+
+// ProvidePagesFolder gives a server the folder in which it expects the built pages of a front end, with an empty
+// index.html. Many servers do not compile or start without it. Users get the real pages from the front end's service.
+func (d *Description) ProvidePagesFolder(dir string) {
+	dir = path.Join(AppDir, dir)
+	comment := Comment("The program expects the built front end here, but another service serves those pages.")
+	create := Run(Line("mkdir -p %s", dir+"/assets"), Line("touch %s", dir+"/index.html"))
+
+	for n, stage := range d.Stages {
+		startsFromImage := stage.Fallback != nil
+		if strings.HasPrefix(dir, AppDir+"/") {
+			d.Stages[n].Steps = insertAfter(stage.Steps, Copy(".", "."), Steps(comment, create))
+		} else if startsFromImage { // only root can create the folder
+			d.Stages[n].Steps = slices.Insert(stage.Steps, 0, comment, create)
+		}
+	}
+}
+
+// insertAfter returns the steps with added after each occurrence of the one-line step anchor.
+func insertAfter(steps []Step, anchor, added Step) []Step {
+	var result Step
+	for _, line := range Steps(steps...).lines {
+		result.lines = append(result.lines, line)
+		if line == anchor.lines[0] {
+			result.lines = append(result.lines, added.lines...)
+		}
+	}
+
+	return []Step{result}
 }

@@ -82,7 +82,8 @@ func (p *project) isPrebuilt(site *static.Site) bool {
 }
 
 func (p *project) describeSite(site *static.Site) *detect.Description {
-	if site.Dir == ".." || strings.HasPrefix(site.Dir, "../") {
+	isOutside := site.Dir == ".." || strings.HasPrefix(site.Dir, "../")
+	if isOutside && !p.IsPart {
 		p.Fail(detect.Place{File: p.app.file}, "the build writes to %s, which is outside of the project", site.Dir)
 	}
 
@@ -92,7 +93,8 @@ func (p *project) describeSite(site *static.Site) *detect.Description {
 		lines = append(lines, detect.Line("rm -rf %s", path.Join(detect.AppDir, "node_modules")))
 	}
 
-	stage := p.newStage("build", true, p.installSteps(plan, allDeps), p.buildSteps(plan, lines))
+	output := detect.If(isOutside, detect.GiveToAppUser(path.Dir(path.Join(detect.AppDir, site.Dir))))
+	stage := p.newStage("build", true, output, p.installSteps(plan, allDeps), p.buildSteps(plan, lines))
 	site.Build = &stage
 	return site.Describe(p.Project)
 }
@@ -206,7 +208,8 @@ func (p *project) buildCommands(commands []command) (lines []string) {
 
 	targets := p.withLibraries(p.app)
 	rootBuildsApp := p.entry == p.root || p.buildScript(p.app)+p.framework.build == ""
-	if p.buildScript(p.root) != "" && rootBuildsApp {
+	rootBuildsOtherParts := p.IsPart && p.app != p.root && !p.Has("nx.json")
+	if p.buildScript(p.root) != "" && rootBuildsApp && !rootBuildsOtherParts {
 		targets = []*manifest{p.root}
 	} else if p.app == p.root {
 		targets = p.buildOrder(commands)

@@ -34,7 +34,8 @@ type initOptions struct {
 const initLong = "Prepares your project for Roboconf. It reads your Compose file or Dockerfile, and writes a " +
 	"model of your services into the folder roboconf/. Commit that folder. Your own files are not changed.\n\n" +
 	"If the project has neither, init detects Python, Node, Go, Java, Ruby, PHP or a static site, and generates a " +
-	"Dockerfile. Each line of a Procfile becomes a service, and a database, cache or queue is added for each driver " +
+	"Dockerfile. It finds all parts of a repository, such as a front end, an API and workers, and puts them behind " +
+	"one address. Each line of a Procfile becomes a service, and a database, cache or queue is added for each driver " +
 	"in your dependencies. Anything that is not supported is listed with its file and line.\n\n" +
 	"You only need to run init once: up and deploy pick up later changes to your files, and keep your edits of the " +
 	"model. Run it again to change one of its options, which are remembered until --reset."
@@ -54,7 +55,11 @@ func InitCommand(s cli.Streams) *cobra.Command {
 				return i18n.Errorf("--port 0: use a port from 1 to 65535")
 			}
 
-			for _, flag := range []string{"start", "app", "balancer"} {
+			if slices.ContainsFunc(o.Apps, func(name string) bool { return strings.TrimSpace(name) == "" }) {
+				return i18n.Errorf("--%s cannot be empty; to clear the saved value, use --reset", "app")
+			}
+
+			for _, flag := range []string{"start", "balancer"} {
 				if cmd.Flags().Changed(flag) && strings.TrimSpace(cmd.Flag(flag).Value.String()) == "" {
 					return i18n.Errorf("--%s cannot be empty; to clear the saved value, use --reset", flag)
 				}
@@ -72,7 +77,7 @@ func InitCommand(s cli.Streams) *cobra.Command {
 	f.StringSliceVar(&o.Needs, "needs", nil,
 		"services to add instead of the detected ones: postgresql, mariadb, mongodb, redis, memcached, rabbitmq, none")
 	f.StringVar(&o.Start, "start", "", "command that serves HTTP on $PORT (without a Dockerfile)")
-	f.StringVar(&o.App, "app", "", "program to run if the project has several (without a Dockerfile)")
+	f.StringArrayVar(&o.Apps, "app", nil, "folder or program to run instead of all parts; repeat it for several")
 	f.StringArrayVar(&o.Keep, "keep", nil, "file or folder to keep in a volume (without a Dockerfile)")
 	f.StringVar(&o.Balancer, "balancer", "", "load balancer for updates without downtime: haproxy, nginx, none")
 	f.BoolVar(&o.Reset, "reset", false, "clear the options saved by earlier runs")
@@ -170,11 +175,12 @@ func (o initOptions) planModel(ctx context.Context, s cli.Streams, root string) 
 		if err != nil || o.Start == "" {
 			return nil, cmp.Or(err, failed)
 		}
-	case failed == nil && p.New && o.App == "" && len(p.App.Apps) > 1:
-		o.App, err = askApp(ctx, s, p.App.Apps)
+	case failed == nil && p.New && len(o.Apps) == 0 && len(p.App.Apps) > 1:
+		app, err := askApp(ctx, s, p.App.Apps)
 		if err != nil {
 			return nil, err
 		}
+		o.Apps = []string{app}
 	case failed == nil && p.New && p.App.BalancerSuits != "" && !o.dryRun && cli.IsTerminal(s.Out):
 		o.Balancer, err = askBalancer(ctx, s, p.App.BalancerSuits)
 		if err != nil {
@@ -355,7 +361,7 @@ func ForTerminal(s cli.Streams, offered string) *tui.Projects {
 		}
 
 		p, err := scaffold.PlanInit(ctx, root, scaffold.InitOptions{
-			App:       chosen.App,
+			Apps:      chosen.Apps(),
 			Start:     chosen.Start,
 			LookupEnv: os.LookupEnv,
 			Language:  s.Language(),

@@ -1,0 +1,175 @@
+package scaffold
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/compose"
+	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/editor/detect/all"
+	"github.com/roboconf/workbench/editor/detect/parts"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/i18n"
+)
+
+// detection finds the programs of a project for one conversion.
+type detection struct {
+	baseline
+	root     string
+	manifest string // the manifest that the user chose, or ""
+
+	hasRun bool
+	files  []string
+	// leftOut holds the findings about the parts that do not run.
+	leftOut []detect.Finding
+}
+
+// listFiles sets d.files. A project with its own Dockerfile may exceed the limits of that list, and then has no files.
+func (d *detection) listFiles(ctx context.Context, dockerfile string) error {
+	d.hasRun = true
+
+	files, err := gitfiles.Files(ctx, d.root, workspace.ModelFolder)
+	if err != nil && dockerfile == "" {
+		return err
+	}
+
+	for _, f := range files {
+		d.files = append(d.files, f.Name)
+	}
+
+	return nil
+}
+
+func (d *detection) choices() detect.Choices {
+	return detect.Choices{
+		Manifest:     d.manifest,
+		App:          d.App,
+		Start:        d.Start,
+		Keep:         d.Keep,
+		Port:         d.Port,
+		Needs:        d.Needs,
+		Local:        d.Local,
+		Debian:       d.debianRelease(),
+		Volumes:      d.volumeNames(),
+		EarlierModel: !d.Whole,
+	}
+}
+
+func (d *detection) repository(dockerfile string) parts.Repository {
+	r := parts.Repository{FS: os.DirFS(d.root), Files: d.files, Choices: d.choices(), OnRead: d.onDetectionRead}
+	r.Chosen = d.Parts
+	if d.App != "" {
+		r.Chosen = []string{d.App}
+	}
+
+	if dockerfile != "" {
+		r.Dockerfile = filepath.Base(dockerfile)
+	}
+
+	for _, v := range d.namedVolumes() {
+		r.Volumes = append(r.Volumes, detect.Volume{Name: v.Source, Dir: strings.ReplaceAll(v.Target, "$$", "$")})
+	}
+
+	return r
+}
+
+// findParts implements compose.Source.Parts.
+func (d *detection) findParts(ctx context.Context, dockerfile string) (programs []*compose.Program, err error) {
+	if err := d.listFiles(ctx, dockerfile); err != nil || len(d.From) > 0 {
+		return nil, err
+	}
+
+	if !d.Whole && len(d.Parts) == 0 {
+		d.noteNewParts(dockerfile)
+		return nil, nil
+	}
+
+	layout, err := parts.Find(d.repository(dockerfile))
+	if err != nil {
+		return nil, err
+	}
+
+	d.leftOut = layout.Findings
+	root, err := filepath.Abs(d.root)
+	for _, p := range layout.Parts {
+		program := &compose.Program{Description: p.Description, Project: p.Project, Part: p.Part}
+		if p.Dockerfile != "" {
+			program.Dockerfile = filepath.Join(root, filepath.FromSlash(p.Dockerfile))
+		}
+
+		programs = append(programs, program)
+	}
+
+	return programs, err
+}
+
+// noteNewParts tells the user of an earlier model about the parts that a new model would have.
+func (d *detection) noteNewParts(dockerfile string) {
+	folders := parts.Folders(d.repository(dockerfile))
+	if len(folders) > 1 && d.App == "" {
+		d.leftOut = append(d.leftOut, detect.Finding{Text: i18n.Textf(
+			"the project has several parts (%s), but this model runs one; to run all, use: roboconf init --reset",
+			strings.Join(folders, ", "))})
+	}
+}
+
+// findProgram implements compose.Source.Describe. If the project has a Dockerfile, it does not describe the image.
+func (d *detection) findProgram(dockerfile string) (p *compose.Program, err error) {
+	p = &compose.Program{Project: detect.NewProject(os.DirFS(d.root), d.files, d.choices()), Dockerfile: dockerfile}
+	p.Project.OnRead = d.onDetectionRead
+	if d.App == "." { // the program at the root, without the other parts
+		p.Project.App = ""
+	}
+
+	if dockerfile != "" {
+		p.Description = detect.Services(all.Languages(), p.Project)
+		return p, nil
+	}
+
+	p.Description, err = detect.Describe(all.Languages(), p.Project)
+	if _, unknown := errors.AsType[*detect.NoStartError](err); unknown {
+		err = i18n.Errorf("%w; add a Procfile with the line web: COMMAND, or run: roboconf init --start COMMAND", err)
+	}
+
+	return p, err
+}
+
+// notePartsWithoutService finds the parts that no service of a Compose file builds or mounts. Projects often leave it
+// to their developers to start the front end.
+func (d *detection) notePartsWithoutService(ctx context.Context, app *compose.Application) {
+	var used []string
+	for _, s := range app.Services {
+		if s.Build != "" {
+			used = append(used, path.Clean(s.Build))
+		}
+
+		for _, mount := range s.Mounts {
+			source, _, _ := strings.Cut(mount, ":")
+			used = append(used, path.Clean(source))
+		}
+	}
+
+	if len(used) == 0 || slices.Contains(used, ".") || d.listFiles(ctx, "") != nil {
+		return
+	}
+
+	folders := parts.Folders(d.repository(""))
+	for _, folder := range folders {
+		isUsed := slices.ContainsFunc(used, func(dir string) bool {
+			return strings.HasPrefix(folder+"/", dir+"/") || strings.HasPrefix(dir, folder+"/")
+		})
+		if isUsed || folder == "." {
+			continue
+		}
+
+		d.leftOut = append(d.leftOut, detect.Finding{At: detect.Place{File: folder + "/"}, Urgent: true, Text: i18n.Textf(
+			"not started: %s has no service for it; add one there, or run all parts without that file: %s",
+			app.Sources[0], "roboconf init --app "+strings.Join(folders, " --app "))})
+	}
+}

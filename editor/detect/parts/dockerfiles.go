@@ -1,0 +1,69 @@
+package parts
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/internal/codec/dockersyntax"
+)
+
+// dockerfileIn returns the path of the Dockerfile of a folder, or "" if it has none.
+func (r Repository) dockerfileIn(dir string) string {
+	if dir == "." {
+		return r.Dockerfile
+	}
+
+	for _, name := range []string{"Dockerfile", "dockerfile", "Containerfile"} {
+		if r.has(path.Join(dir, name)) {
+			return path.Join(dir, name)
+		}
+	}
+
+	return ""
+}
+
+func (r Repository) text(name string) string { return r.project(".", nil, detect.Choices{}).Code(name) }
+
+// copiesFromRoot reports whether a Dockerfile names its own folder, so that its context is a folder above it.
+func (r Repository) copiesFromRoot(dockerfile string) bool {
+	dir := path.Dir(dockerfile)
+	hasSubfolder := r.project(dir, nil, detect.Choices{}).HasDir(path.Base(dir))
+
+	return !hasSubfolder && slices.ContainsFunc(copiedPaths(r.text(dockerfile)), func(name string) bool {
+		return name == dir || isBelow(name, dir)
+	})
+}
+
+// isInRootDockerfile reports whether the Dockerfile at the root names a folder.
+func (r Repository) isInRootDockerfile(folder string) bool {
+	return mentionsFolder(r.text(r.Dockerfile), folder)
+}
+
+// dockerfileCopiesAll reports whether the Dockerfile at the root copies the whole repository.
+func (r Repository) dockerfileCopiesAll() bool {
+	return slices.Contains(copiedPaths(r.text(r.Dockerfile)), ".")
+}
+
+// mentionsFolder reports whether a text has the path of a folder, and not only as the beginning or end of a word.
+func mentionsFolder(text, folder string) bool {
+	return regexp.MustCompile(`(^|[^\w-])` + regexp.QuoteMeta(folder) + `($|[^\w.-])`).MatchString(text)
+}
+
+// copiedPaths returns the paths that a Dockerfile copies from its context.
+func copiedPaths(text string) (paths []string) {
+	instructions, _ := dockersyntax.Parse(text) // the conversion reports what cannot be read
+	for _, i := range instructions {
+		if (i.Keyword != "COPY" && i.Keyword != "ADD") || i.Flag("from") != "" {
+			continue
+		}
+
+		for _, name := range i.Args[:max(0, len(i.Args)-1)] {
+			paths = append(paths, path.Clean(strings.TrimPrefix(name, "/")))
+		}
+	}
+
+	return paths
+}
