@@ -57,7 +57,14 @@ func (p *Project) findData(d *Description) {
 	add := func(at Place, name string) {
 		trailingSlash := name[len(strings.TrimSuffix(name, "/")):]
 		name = strings.TrimPrefix(name, "/")
-		if relativeToFile.MatchString(p.lineWithBaseDir(at)) {
+
+		switch dir := p.folderFromConstant(at); {
+		case dir != "" && !p.EarlierModel && trailingSlash == "" && p.holdsOnlyDataOf(dir, at.File):
+			name = dir
+			trailingSlash = "/"
+		case dir != "" && !p.EarlierModel:
+			name = path.Join(dir, name)
+		case relativeToFile.MatchString(p.lineWithBaseDir(at)):
 			name = path.Join(baseDirOf(at.File, p.lineWithBaseDir(at)), name)
 		}
 
