@@ -132,9 +132,9 @@ func (p *project) describeProgram() *detect.Description {
 	}
 
 	p.checkCommands(lines, commands)
-	build := p.buildCommands(commands)
+	build := slices.Concat(p.nestedInstallations(), p.buildCommands(commands))
 	hasNoBuild := len(build)+len(p.members) == 0 && p.root.Scripts["postinstall"] == ""
-	if name := p.First("client/package.json", "frontend/package.json"); name != "" && hasNoBuild {
+	if name := p.First("client/package.json", "frontend/package.json"); name != "" && hasNoBuild && !p.IsPart {
 		p.Note(detect.Place{File: name},
 			"it is not built; if the program serves its pages, add to the scripts of package.json: "+
 				`"build": "cd %s && npm install && npm run build"`, path.Dir(name))
@@ -179,6 +179,30 @@ func (p *project) checkCommands(lines []string, commands []command) {
 				"with Plug'n'Play, only Yarn finds the packages; write: yarn %s", line)
 		}
 	}
+}
+
+// nestedInstallations returns the commands that install the packages in subfolders, if the build of the root runs their
+// scripts but leaves their installation to the developer.
+func (p *project) nestedInstallations() (lines []string) {
+	scripts := strings.Join(Package{Scripts: p.root.Scripts}.buildLines(), "\n")
+	if len(p.members) > 0 || installCommand.MatchString(scripts) {
+		return nil
+	}
+
+	for _, name := range p.Glob("*/package.json") {
+		if dir := path.Dir(name); entersFolder(scripts, dir) {
+			lines = append(lines, detect.Line("npm install --include=dev --prefix %s", dir))
+		}
+	}
+
+	return lines
+}
+
+var installCommand = regexp.MustCompile(`\b(install|ci|npm i|pnpm i)\b|\byarn *(&|;|$)`)
+
+// entersFolder reports whether command lines run something in a folder.
+func entersFolder(lines, dir string) bool {
+	return regexp.MustCompile(`(\bcd|--prefix|--cwd|--dir|-C)[ =]+(\./)?` + regexp.QuoteMeta(dir) + `\b`).MatchString(lines)
 }
 
 // buildScript returns the name of the script that builds a package, or "" if there is none.

@@ -118,9 +118,13 @@ func (p *project) hasOwnSource(m *manifest) bool {
 // auxiliaryFile matches documentation, tests, scripts and the settings of tools.
 var auxiliaryFile = regexp.MustCompile(`(?i)^(\.|(docs?|scripts?|tools?|e2e|tests?|cypress)/|[^/]*\.md$)|\.config\.\w+$`)
 
-// BuildsFolder reports whether the scripts that run when the package is installed or built name a subfolder.
+// BuildsFolder reports whether the scripts that run when the package is installed or built enter a subfolder.
 func (pkg Package) BuildsFolder(dir string) bool {
-	var lines []string
+	return entersFolder(strings.Join(pkg.buildLines(), "\n"), dir)
+}
+
+// buildLines returns the scripts that run when the package is installed or built, with the scripts that they call.
+func (pkg Package) buildLines() (lines []string) {
 	var follow func(script string)
 	follow = func(script string) {
 		line := pkg.Scripts[script]
@@ -140,5 +144,5 @@ func (pkg Package) BuildsFolder(dir string) bool {
 		follow(script)
 	}
 
-	return slices.ContainsFunc(lines, func(line string) bool { return strings.Contains(line, dir) })
+	return lines
 }
