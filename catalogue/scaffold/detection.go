@@ -129,6 +129,10 @@ func (d *detection) findProgram(dockerfile string) (p *compose.Program, err erro
 
 	if dockerfile != "" {
 		p.Description = detect.Services(all.Languages(), p.Project)
+		if d.Whole && d.Needs == nil && len(p.Needs) == 0 {
+			parts.AddServicesBelow(d.repository(dockerfile), p.Description, p.Project)
+		}
+
 		return p, nil
 	}
 

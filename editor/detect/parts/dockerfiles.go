@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/editor/detect/all"
 	"github.com/roboconf/workbench/internal/codec/dockersyntax"
 )
 
@@ -66,4 +67,28 @@ func copiedPaths(text string) (paths []string) {
 	}
 
 	return paths
+}
+
+// AddServicesBelow gives the description of a Dockerfile at the root the services that the programs in subfolders need,
+// if that Dockerfile builds them. root is the project that it describes.
+func AddServicesBelow(r Repository, d *detect.Description, root *detect.Project) {
+	for _, dir := range r.programFolders() {
+		if dir == "." || !r.isInRootDockerfile(dir) {
+			continue
+		}
+
+		p := r.project(dir, nil, detect.Choices{Local: root.Local, Debian: root.Debian})
+		below := detect.Services(all.Languages(), p)
+		if len(below.Needs) == 0 {
+			continue
+		}
+
+		d.Variables = below.Variables
+		for _, need := range below.Needs {
+			at := detect.Part{Dir: dir}.Locate(need.At)
+			d.Needs = append(d.Needs, detect.Need{Service: need.Service, Driver: need.Driver, At: at, Local: need.Local})
+		}
+
+		return
+	}
 }

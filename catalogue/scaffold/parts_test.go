@@ -1,0 +1,101 @@
+package scaffold
+
+import (
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/internal/i18n"
+)
+
+// twoServers returns a repository in which an API and a WebSocket server share a database and a secret.
+func twoServers(more files) files {
+	content := files{
+		"frontend/package.json": `{"scripts": {"build": "vite build"}, "devDependencies": {"vite": "^7"}}`,
+		"frontend/index.html":   "<p>",
+		"api/package.json": `{"scripts": {"start": "node index.js", "migrate": "node migrate.js"}, ` +
+			`"dependencies": {"express": "^5", "pg": "^8"}}`,
+		"api/index.js":    "sign(process.env.JWT_SECRET); multer({dest: 'uploads'}); app.listen(process.env.PORT)",
+		"ws/package.json": `{"scripts": {"start": "node index.js"}, "dependencies": {"ws": "^8", "pg": "^8"}}`,
+		"ws/index.js":     "verify(process.env.JWT_SECRET); multer({dest: 'uploads'}); server.listen(process.env.PORT)",
+	}
+
+	maps.Copy(content, more)
+	return content
+}
+
+func (p project) report(o InitOptions) string {
+	p.Helper()
+	plan, err := PlanInit(p.Context(), p.root, o)
+	if err != nil {
+		p.Fatal(err)
+	}
+	return i18n.Join("\n", plan.Report()...).String()
+}
+
+func (p project) wantText(name string, texts ...string) {
+	p.Helper()
+	for _, text := range texts {
+		if got := p.snapshot()[name]; !strings.Contains(got, text) {
+			p.Errorf("%s lacks %q:\n%s", name, text, got)
+		}
+	}
+}
+
+func TestPartsShareDatabaseAndSecretsButNotVolumes(t *testing.T) {
+	p := initProject(t, twoServers(nil), InitOptions{})
+
+	p.wantText(initRecord, `"format": 3`)
+	p.wantText("roboconf/graph/Api/recipe.properties", "build = api\n", "../roboconf/Dockerfile.api\n",
+		"{{ApiRelease_0_JWT_SECRET}}", "env.DATABASE_URL = {{postgres_0_url}}", "api-data-uploads:/app/uploads")
+	p.wantText("roboconf/graph/Ws/recipe.properties",
+		"{{ApiRelease_0_JWT_SECRET}}", "env.DATABASE_URL = {{postgres_0_url}}", "ws-data-uploads:/app/uploads")
+
+	if recipe := p.snapshot()["roboconf/graph/Frontend/recipe.properties"]; strings.Contains(recipe, "_0_url") ||
+		strings.Contains(recipe, "SECRET") {
+		t.Errorf("the front end gets the database or the secret:\n%s", recipe)
+	}
+
+	if report := p.report(InitOptions{}); strings.Contains(report, "+++") {
+		t.Errorf("a second run changes the model:\n%s", report)
+	}
+}
+
+func TestEarlierModelKeepsItsOneProgram(t *testing.T) {
+	p := initProject(t, files{"requirements.txt": "flask\n", "app.py": "app = Flask(__name__)\n"}, InitOptions{})
+	p.write(files{initRecord: strings.Replace(p.snapshot()[initRecord], `"whole": true,`, "", 1)})
+	p.write(twoServers(nil))
+
+	report := p.report(InitOptions{})
+	if strings.Contains(report, "Dockerfile.frontend") || !strings.Contains(report, "use: roboconf init --reset") {
+		t.Errorf("the report is:\n%s", report)
+	}
+
+	p.init(InitOptions{Reset: true})
+	p.wantText(webRecipe, "build.dockerfile = roboconf/Dockerfile\n", "build.without = api, frontend, ws\n")
+	p.wantText("roboconf/Dockerfile.frontend", "npm run build")
+}
+
+func TestPartThatTheComposeFileLacks(t *testing.T) {
+	content := twoServers(files{
+		"compose.yaml":   "services:\n  api: {build: api}\n  ws: {build: ws}\n",
+		"api/Dockerfile": "FROM node\nEXPOSE 3000\n",
+		"ws/Dockerfile":  "FROM node\nEXPOSE 3001\n",
+	})
+	p := initProject(t, content, InitOptions{})
+
+	want := "frontend/: not started: compose.yaml has no service for it; add one there, " +
+		"or run all parts without that file: roboconf init --app api --app frontend --app ws"
+	if report := p.report(InitOptions{}); !strings.Contains(report, want) {
+		t.Errorf("the report is:\n%s", report)
+	}
+
+	p.init(InitOptions{Apps: []string{"api", "frontend", "ws"}})
+	p.wantText("roboconf/graph/Frontend/recipe.properties", "build = frontend\n")
+	p.wantText("roboconf/graph/Api/recipe.properties", "build = api\n", "DATABASE_URL")
+}
+
+func TestDockerfileThatBuildsAllPartsGetsTheirDatabase(t *testing.T) {
+	p := initProject(t, twoServers(files{"Dockerfile": "FROM node\nCOPY frontend api ws ./\nEXPOSE 3000\n"}), InitOptions{})
+	p.wantText(webRecipe, "env.DATABASE_URL = {{postgres_0_url}}")
+}
