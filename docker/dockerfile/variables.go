@@ -59,3 +59,19 @@ func (i Instruction) applyEnv(values map[string]string) {
 	}
 	maps.Copy(values, changed)
 }
+
+// Arguments returns the names that the ARG instructions declare.
+func (f File) Arguments() (names []string) {
+	for _, i := range f {
+		if i.Keyword != "ARG" {
+			continue
+		}
+
+		for _, item := range i.Args {
+			name, _, _ := strings.Cut(item, "=")
+			names = append(names, name)
+		}
+	}
+
+	return names
+}

@@ -37,6 +37,7 @@ const (
 	KeyBuildFiles   = "build.files"
 	KeyBuildWithout = "build.without"
 	KeyBuildMirrors = "build.mirrors"
+	KeyBuildPublic  = "build.public" // see IsPublic
 	KeyBuildBuilder = "build.builder"
 	KeyPlatform     = "platform"
 )
@@ -53,6 +54,8 @@ const (
 	// the variable counts.
 	KeyVariableFiles = "variable-files"
 	KeyEnvPass       = "env-pass"
+	// KeyEnvDefaults lists the variables of KeyEnv for which a value in KeyEnvFiles takes precedence.
+	KeyEnvDefaults = "env-defaults"
 	// KeyEnvLiteral lists the variables of KeyEnv in which {{name}} is plain text.
 	KeyEnvLiteral          = "env-literal"
 	KeyStopSignal          = "stop-signal"

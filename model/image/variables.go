@@ -58,7 +58,23 @@ func (s *Spec) InterpolatedNames() map[string]bool {
 	return names
 }
 
-// PublicAssignment matches the variables that bundlers write into pages ("Environment variables" in the manuals of
-// Vite, Create React App, Next.js, Vue CLI, Gatsby, SvelteKit and Astro).
-var PublicAssignment = regexp.MustCompile(
-	`(?m)^\s*(?:export\s+)?((VITE|REACT_APP|NEXT_PUBLIC|VUE_APP|GATSBY|PUBLIC)_\w+)\s*=`)
+// publicName matches the variables that bundlers write into pages ("Environment variables" in the manuals of Vite,
+// Create React App, Next.js, Nuxt, Expo, Vue CLI, Gatsby, SvelteKit, Astro and ngx-env).
+const publicName = `(VITE|REACT_APP|NEXT_PUBLIC|NUXT_PUBLIC|NUXT_ENV|EXPO_PUBLIC|VUE_APP|GATSBY|NG_APP|PUBLIC)_\w+`
+
+var (
+	publicPattern = regexp.MustCompile(`^` + publicName + `$`)
+	// PublicAssignment matches a line of an env file that sets a public variable. Its first group is the name.
+	PublicAssignment = regexp.MustCompile(`(?m)^\s*(?:export\s+)?(` + publicName + `)\s*=`)
+)
+
+// IsPublic reports whether a variable is public by convention, because bundlers write its value into web pages.
+func IsPublic(name string) bool { return publicPattern.MatchString(name) }
+
+// PublicComment is the line of a Dockerfile that a build with KeyBuildPublic replaces with an ARG for each public
+// variable that has a value.
+const PublicComment = "# public variables"
+
+// PlaceholderHost is the host in the addresses that a build gets in place of those of the services. It never resolves
+// (RFC 6761), and shows in the error of a build that connects to it.
+const PlaceholderHost = "not-running-during-build.invalid"

@@ -59,6 +59,8 @@ func (j *job) run(ctx context.Context) (id string, err error) {
 			return "", &docker.BuildError{Line: 1, Reason: "the Dockerfile is empty"}
 		}
 
+		j.Text = declarePublicArgs(j.Text, j.Args)
+
 		if j.Pull {
 			if err := j.pullLatestBases(ctx); err != nil {
 				return "", err

@@ -53,6 +53,13 @@ func Rebuild(ctx context.Context, e Engine, q Request, r Renewal) ([]Renewed, er
 		}
 	}
 
+	for _, c := range needed { // any order: each changes only itself
+		if c.hasKey(image.KeyBuildPublic) {
+			c.readProgram()
+			c.addPublicArgs()
+		}
+	}
+
 	p.components = needed
 	if err := p.getImages(ctx, e); ctx.Err() != nil {
 		return nil, ErrInterrupted

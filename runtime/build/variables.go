@@ -202,12 +202,24 @@ func (c *component) readEnv() {
 
 	interpolated := c.spec.InterpolatedNames()
 	for name, value := range recipeEnv {
+		if c.fileReplacesDefault(name) {
+			continue
+		}
+
 		c.env[name], c.envOrigins[name] = value, c.originOf(name, interpolated[name])
 	}
 
 	c.unmarkEnv()
 	c.programExternalValues = c.externalValues
 	c.program.Unset = slices.Compact(slices.Sorted(slices.Values(c.program.Unset)))
+}
+
+// fileReplacesDefault reports whether the line of a variable in the recipe is only a default, and an env file has the
+// value that counts. It must be called while c.env holds the value from the files.
+func (c *component) fileReplacesDefault(name string) bool {
+	_, isConfigured := c.settings[name]
+	_, inShell := c.Shell(name)
+	return c.env[name] != "" && !isConfigured && !inShell && slices.Contains(c.spec.List(image.KeyEnvDefaults), name)
 }
 
 // readEnvFile adds the variables of one item of env-files to c.env. Its values can refer to the variables of the

@@ -30,6 +30,8 @@ func imageTexts() map[string]i18n.Text {
 		image.KeyEnv:                 "A variable of the program. `${NAME}` comes from the shell or `.env`.",
 		image.KeyEnvFiles:            "Files with variables of the program. `optional:` allows one to be missing.",
 		image.KeyEnvPass:             "Variables whose values come from the shell or `.env`.",
+		image.KeyEnvDefaults:         "Variables whose `env.NAME` line is a default, so that a value in `env-files` wins.",
+		image.KeyBuildPublic:         "Passes public variables, such as `VITE_API_URL`, to the build.",
 		image.KeyEnvLiteral:          "Variables whose values are text, so that `{{name}}` in them is not filled in.",
 		image.KeyVariableFiles:       "Files with values for interpolation, after the shell and `.env`.",
 		image.KeyStopSignal:          "Replaces the stop signal of the image.",

@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/build"
 	"github.com/roboconf/workbench/runtime/plugin/environ"
 )
@@ -192,12 +193,17 @@ func (sc *scope) assignmentsToImport(values map[string]string, allSecret bool) (
 		case len(sc.componentsUsing(name)) == 0:
 			sc.streams.Print("left out %s, because no component would get it", name)
 		default:
-			secret := allSecret || secret.IsLikely(name, value) || model.HasSecretRef(previous)
+			secret := allSecret || looksSecret(name, value) || model.HasSecretRef(previous)
 			list = append(list, assignment{name, value, secret && value != ""})
 		}
 	}
 
 	return list, err
+}
+
+// looksSecret reports whether a variable seems to be a secret. A key with a public name is meant for web pages.
+func looksSecret(name, value string) bool {
+	return !image.IsPublic(name) && secret.IsLikely(name, value)
 }
 
 // isInterpolated reports whether the settings of an image refer to the variable.
@@ -262,7 +268,7 @@ func (sc *scope) setVariables(list []assignment) error {
 			sc.streams.Print("%s is set for %s", a.name, users)
 		}
 
-		if !a.secret && !model.HasSecretRef(a.value) && secret.IsLikely(a.name, a.value) {
+		if !a.secret && !model.HasSecretRef(a.value) && looksSecret(a.name, a.value) {
 			sc.streams.Notify("warning: %s looks like a secret, and the file has it in clear; set it again with --secret",
 				a.name)
 		}
