@@ -223,6 +223,8 @@ type project struct {
 	// sourceComponents lists the components that have a source folder instead of an image.
 	sourceComponents []*component
 	envFiles         map[string]template.EnvFile
+	// withholdsFiles is set once withholdPrivateFiles has run.
+	withholdsFiles bool
 	// contextsWithDotenv has a key for each build context in which git sees a .env file.
 	contextsWithDotenv sync.Map
 }
@@ -247,6 +249,7 @@ func loadProject(q Request) (*project, error) {
 
 	for _, name := range q.Template.UsedImages() {
 		p.components[name].readProgram()
+		p.components[name].addPublicArgs()
 		p.components[name].readContainer()
 		p.components[name].readWatchRules()
 	}

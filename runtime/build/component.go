@@ -28,6 +28,8 @@ type component struct {
 	// build is nil if the component does not build its image.
 	build   *docker.Build
 	options buildOptions
+	// withheldFiles lists the files that the build does not get, because its image may leave this computer.
+	withheldFiles []string
 	// contextComponents maps the name of a build context to the component whose image provides it.
 	contextComponents map[string]string
 	dependencies      []*component

@@ -2,14 +2,10 @@ package build
 
 import (
 	"fmt"
-	"maps"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/docker"
-	"github.com/roboconf/workbench/docker/dockerfile"
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model"
@@ -52,56 +48,8 @@ func TestThePlanSaysWhereDotenvGoes(t *testing.T) {
 	} {
 		f := newFixture(t, texts{"web": "build = .\n" + recipe}, texts{".env": privateDotenv})
 		f.Environment = "prod"
+		f.track(".env")
 		same(t, recipe, f.lock().EnvFiles[".env"], want)
-	}
-}
-
-func TestAPrivateDotenvStaysOutOfAnOwnImage(t *testing.T) {
-	const lab, copyAll = "env-files = lab:optional:.env", "FROM scratch\nCOPY . .\n"
-	for name, tt := range map[string]struct {
-		recipe          string
-		files           texts
-		tracked, hidden bool
-	}{
-		"private": {recipe: lab, hidden: true},
-		"similar words": {
-			lab, texts{"Dockerfile": copyAll + "# .env\nRUN a process.env .env.example\n"}, false, true,
-		},
-		"an earlier recipe": {recipe: "env-files = optional:.env"},
-		"not passed":        {},
-		"tracked":           {recipe: lab, tracked: true},
-		"named":             {recipe: lab, files: texts{"Dockerfile": "FROM scratch\nCOPY .env* ./\n"}},
-		"asked for":         {recipe: lab, files: texts{".dockerignore": "!.env\n"}},
-		"in the command":    {recipe: lab + "\ncommand = node --env-file=.env a.js"},
-		"in a script":       {recipe: lab + "\ncommand = ./run.sh", files: texts{"run.sh": ". ./.env\n"}},
-		"demanded":          {recipe: lab, files: texts{"go.mod": "require github.com/joho/godotenv v1.5.1\n"}},
-		"for pages": {recipe: lab, files: texts{
-			".env": privateDotenv + "VITE_URL=a\n", "package.json": `{"scripts": {"build": "vite build"}}`,
-		}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			files := texts{".env": privateDotenv}
-			maps.Copy(files, tt.files)
-
-			f := newFixture(t, texts{"web": "build = .\n" + tt.recipe}, files)
-			if tt.tracked {
-				for _, args := range [][]string{{"-C", f.Project, "init"}, {"-C", f.Project, "add", "-f", ".env"}} {
-					if out, err := exec.CommandContext(t.Context(), "git", args...).CombinedOutput(); err != nil {
-						t.Fatalf("%v: %s", err, out)
-					}
-				}
-			}
-
-			hidden := false
-			f.engine.inspect = func(b docker.Build) {
-				context, err := dockerfile.Open(b.Context, b.Dockerfile, b.Hidden...)
-				hidden = err == nil && context.Ignores(".env")
-			}
-
-			note := f.lock().EnvFiles[".env"]
-			same(t, "hidden, noted, no warning", []bool{hidden, note.HiddenFrom == "web", note.CopiedBy == ""},
-				[]bool{tt.hidden, tt.hidden, tt.hidden})
-		})
 	}
 }
 

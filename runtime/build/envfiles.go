@@ -1,6 +1,7 @@
 package build
 
 import (
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"maps"
@@ -74,7 +75,8 @@ func (c *component) noteMissingVariables() {
 	}
 }
 
-// noteCopiedDotenv adds a note for the plan if the build copies a .env file with secrets into the image.
+// noteCopiedDotenv adds a note for the plan if the build copies a .env file with secrets into the image. An
+// image that stays on this computer may take a file that git does not track.
 func (c *component) noteCopiedDotenv() {
 	if c.build == nil || !filepath.IsAbs(c.build.Context) {
 		return
@@ -85,8 +87,10 @@ func (c *component) noteCopiedDotenv() {
 
 	values := peekEnvFile(file)
 	maps.DeleteFunc(values,
-		func(name, value string) bool { return !secret.IsLikely(name, value) })
-	if len(values) == 0 {
+		func(name, value string) bool { return image.IsPublic(name) || !secret.IsLikely(name, value) })
+
+	staysHere := !c.withholdsFiles && len(values) > 0 && !isTracked(context.Background(), file)
+	if len(values) == 0 || staysHere {
 		return
 	}
 

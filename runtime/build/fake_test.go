@@ -1,6 +1,7 @@
 package build
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -35,6 +36,7 @@ type fakeEngine struct {
 	pulls  []string
 	tags   []string
 
+	host      string
 	classic   bool
 	images    texts // the ids of those that it has, by name
 	pullErr   error
@@ -96,7 +98,7 @@ func (e *fakeEngine) PullLatest(_ context.Context, name, _ string, _ docker.Prog
 
 func (e *fakeEngine) IsClassic(context.Context) bool { return e.classic }
 
-func (*fakeEngine) Host() string { return "fake" }
+func (e *fakeEngine) Host() string { return cmp.Or(e.host, "fake") }
 
 func (e *fakeEngine) Find(_ context.Context, name, _ string) (string, error) {
 	e.mu.Lock()

@@ -70,8 +70,6 @@ func (c *component) readImage() (needs []imageDependency) {
 
 	if c.options.useGitFiles {
 		c.build.Hidden = slices.Concat(c.build.Hidden, c.labFiles())
-	} else {
-		c.hidePrivateFiles()
 	}
 
 	c.hideExcludedPaths()
@@ -303,6 +301,12 @@ func (p *project) groupByBuild() (groups [][]*component) {
 
 // getImages builds and pulls all images in parallel. The first failure cancels the others.
 func (p *project) getImages(ctx context.Context, e Engine) error {
+	if p.imagesMayLeave(e) {
+		if err := p.withholdPrivateFiles(ctx); err != nil {
+			return err
+		}
+	}
+
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 
@@ -407,6 +411,7 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	}
 
 	id, err := j.run(ctx)
+	j.hints = append(j.hints, first.explainFailure(err)...)
 	if err != nil && len(j.hints) > 0 {
 		err = i18n.Errorf("%w\n  %s", err, i18n.Join("\n  ", slices.Compact(j.hints)...))
 	}

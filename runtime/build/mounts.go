@@ -91,12 +91,17 @@ func (c *component) projectMounts() (list []image.Volume) {
 	return list
 }
 
-// filesAt returns the files to copy for a mount of source. It leaves out the model, the cache, and untracked .env
-// files, which contain secrets.
+// filesAt returns the files to copy for a mount of source. It leaves out the model, the cache, and untracked files
+// with secrets, such as .env.
 func (p *project) filesAt(source string, all []gitfiles.File) []gitfiles.File {
 	return slices.DeleteFunc(slices.Clone(all), func(f gitfiles.File) bool {
 		file := filepath.Join(p.workTree, f.Name)
-		return !isWithin(source, file) || (path.Base(f.Name) == ".env" && !f.Tracked) || isWithin(p.Cache, file) ||
+		if !isWithin(source, file) {
+			return true
+		}
+
+		isPrivate := !f.Tracked && (path.Base(f.Name) == dotenvFile || holdsSecrets(file))
+		return isPrivate || isWithin(p.Cache, file) ||
 			(p.Source != p.Project && isWithin(p.Source, file) && !isWithin(p.Source, source))
 	})
 }

@@ -127,6 +127,10 @@ func (kit Collection) Add(ctx context.Context, e Engine, q Request) error {
 		return err
 	}
 
+	if err := p.withholdPrivateFiles(ctx); err != nil {
+		return err
+	}
+
 	for _, group := range p.groupByBuild() {
 		c := group[0]
 		switch {

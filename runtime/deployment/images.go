@@ -209,8 +209,8 @@ func envFileNotes(l template.Lock, environment string) (notes []planline.Line) {
 		}
 
 		if file.HiddenFrom != "" {
-			notes = append(notes, planline.Notef("%s stays out of the image of %s; if that needs the file, "+
-				"name it in a COPY of the Dockerfile", name, file.HiddenFrom))
+			notes = append(notes, planline.Notef("%s stays out of the image of %s, because it may have "+
+				"secrets; set its values with roboconf config", name, file.HiddenFrom))
 		}
 
 		if file.CopiedBy != "" {
