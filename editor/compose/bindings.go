@@ -66,8 +66,8 @@ func (c *conversion) shareSecrets() {
 				s.importedVariables = append(s.importedVariables, owner.component+"."+secret)
 			}
 
-			rest := escapeDollars(strings.TrimPrefix(s.program.Env[secret], detect.Secret))
-			s.Environment[secret] = new(c.markAgentTemplate("${" + secret + ":-{{" + variable + "}}" + rest + "}"))
+			value := strings.ReplaceAll(escapeDollars(c.secretForm(secret)), detect.Secret, "{{"+variable+"}}")
+			s.Environment[secret] = new(c.markAgentTemplate("${" + secret + ":-" + value + "}"))
 
 			if owners[secret] == nil && s.replicas > 0 {
 				owners[secret] = s

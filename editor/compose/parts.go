@@ -98,6 +98,9 @@ func (c *conversion) addData(p *program, name string) {
 func (c *conversion) dotenvFiles(p *program) (files []types.EnvFile) {
 	for _, dir := range slices.Compact([]string{c.dir, p.dir, filepath.Join(c.dir, filepath.FromSlash(p.Part.Folder))}) {
 		files = append(files, types.EnvFile{Path: filepath.Join(dir, ".env")})
+		if readsLocalDotenv(p) {
+			files = append(files, types.EnvFile{Path: filepath.Join(dir, localDotenv)})
+		}
 	}
 	return files
 }

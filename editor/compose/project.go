@@ -141,7 +141,9 @@ func (c *conversion) addProgram(p *program) error {
 
 	c.addProcesses(p, base, d, processes)
 
-	if !isFile(env) && findEnvSample(env) != "" {
+	c.noteMissingVariables(p, base)
+
+	if p.Project.EarlierModel && !isFile(env) && findEnvSample(env) != "" {
 		c.note("", Changed, "", "the program gets the variables of .env, which is missing; %s", c.missingEnvAdvice(env))
 	}
 

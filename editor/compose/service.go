@@ -34,6 +34,7 @@ func (c *conversion) convertService(s *service) {
 	s.setFlag(image.KeyTTY, s.Tty)
 	s.setFlag(image.KeyStdin, s.StdinOpen)
 	c.convertEnvironment(s)
+	c.convertProgramVariables(s)
 	c.convertPorts(s)
 	c.convertVolumes(s)
 	c.convertFiles(s)
@@ -168,7 +169,8 @@ func (c *conversion) convertEnvironment(s *service) {
 		}
 
 		keepsDotenv := c.source.DotenvEverywhere || (s.program != nil && s.program.KeepsDotenv)
-		if filepath.Base(onDisk) == ".env" && !keepsDotenv {
+		isLocal := s.program != nil && filepath.Base(onDisk) == localDotenv
+		if isLocal || (filepath.Base(onDisk) == ".env" && !keepsDotenv) {
 			name = image.Lab + name
 		}
 

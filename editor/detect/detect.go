@@ -63,6 +63,12 @@ type Description struct {
 	// Env holds variables for all processes that are not part of the image. The user's own values take precedence. See
 	// Secret.
 	Env map[string]string
+	// Folders lists the folders of a program that is only a part of the project: its own, then those of its libraries.
+	Folders []string
+	// Public lists the public variables that the code reads, see image.IsPublic.
+	Public []Variable
+	// Missing lists the variables that the program needs, and for which no value can be made up.
+	Missing []Variable
 
 	// Needs lists the services that the program's drivers suggest.
 	Needs []Need
@@ -75,6 +81,7 @@ type Description struct {
 	// a volume.
 	Data []string
 
+	buildVariables  Step // replaces BuildVariables
 	alternatives    []Need
 	debian          debian.Release
 	existingVolumes map[string]string // see Choices.Volumes
@@ -160,6 +167,8 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 	hasDriver := d.needsSQL()
 	p.finalizeNeeds(d)
 	p.finalizeRelease(d, hasDriver)
+
+	p.completeVariables(d)
 
 	if p.err == nil {
 		_, p.err = d.Dockerfile()

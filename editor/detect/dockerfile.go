@@ -234,7 +234,7 @@ func Command(line string) []string {
 
 // Dockerfile returns the text of the Dockerfile.
 func (d *Description) Dockerfile() (string, error) {
-	return renderDockerfile(strings.Join(d.Summary, ", "), d.debian, d.Stages,
+	return renderDockerfile(strings.Join(d.Summary, ", "), d.debian, d.stagesWithVariables(),
 		d.dataSteps(),
 		instruction("LABEL %s=true", image.LabelKeepFiles),
 		If(!d.Worker, instruction("ENV PORT=%d", d.Port), instruction("EXPOSE %d", d.Port)),

@@ -47,6 +47,7 @@ type Project struct {
 	words         map[string]bool // the upper-case words in these files; nil until they are needed
 	// implicitVariables are the variables that the code reads without naming them; see Reads.
 	implicitVariables []string
+	requiredVariables []Variable // see Requires
 	err               error
 }
 

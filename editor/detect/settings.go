@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/model/packages"
 )
 
-// Secret at the start of a value in Description.Env stands for a random secret, which all processes share.
+// Secret at the start of a value in Description.Env stands for a random secret of 26 letters and digits, which all
+// processes share. It may be repeated.
 const Secret = "{secret}"
 
 func (d *Description) setEnv(name, value string) {
@@ -20,6 +21,14 @@ func (d *Description) setEnv(name, value string) {
 		d.Env = map[string]string{}
 	}
 	d.Env[name] = value
+}
+
+// SetDefault gives a variable a value that the user's own values replace. If the name is public, the build gets it too.
+// It does nothing if the variable already has a default.
+func (d *Description) SetDefault(name, value string) {
+	if _, known := d.Env[name]; !known {
+		d.setEnv(name, value)
+	}
 }
 
 // secretNames are the variables whose value only has to be secret, because a program signs its sessions with it.
@@ -86,7 +95,7 @@ func (p *Project) findPublicVariables(d *Description) {
 	}
 
 	d.KeepsDotenv = len(public) == len(assignment.FindAllString(text, -1))
-	if !d.KeepsDotenv {
+	if !d.KeepsDotenv && p.EarlierModel { // other builds get the public variables without the file
 		p.Warn(p.Find(".env", public[0][1]), "the build does not get .env, which may have secrets; "+
 			"move %s and the other variables for pages to .env.production", public[0][1])
 	}

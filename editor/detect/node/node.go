@@ -68,6 +68,12 @@ func describe(files *detect.Project) *detect.Description {
 		d = p.describeProgram()
 	}
 
+	if p.app != p.root {
+		for _, m := range slices.Backward(p.withLibraries(p.app)) {
+			d.Folders = append(d.Folders, m.dir)
+		}
+	}
+
 	d.Summary = append(summary, d.Summary...)
 	d.HasPages = d.HasPages || p.rendersPages(p.app)
 	return d

@@ -79,6 +79,7 @@ func describe(p *detect.Project) *detect.Description {
 		detect.AsAppUser(),
 		detect.Env(f.env...),
 		c.installSteps(p, assets.Install),
+		detect.If(assets.Build != "", detect.BuildVariables()),
 		detect.Run(append(f.build, assets.Build)...),
 	}}}
 

@@ -203,9 +203,18 @@ var (
 
 var (
 	settingsClass = regexp.MustCompile(`(?m)^class \w+\([\w.]*BaseSettings\):.*\n((?:[ \t].*\n|\n)*)`)
-	settingsField = regexp.MustCompile(`(?m)^[ \t]+(\w+) *: *\w`)
+	settingsField = regexp.MustCompile(`(?m)^[ \t]+(\w+) *: *(\w.*)`)
 	envPrefix     = regexp.MustCompile(`env_prefix\s*=\s*["'](\w+)`)
 )
+
+// requiredField matches the rest of the line of a field without a default: only a type, or a type and Field(...). A
+// line that ends with a comma is a parameter of a method.
+var requiredField = regexp.MustCompile(`^[\w.]+(\[[\w., \[\]]+\])?\s*(=\s*Field\(\s*(\.\.\.|min_length)[^#]*)?(#.*)?$`)
+
+func isRequiredField(declaration string) bool {
+	return requiredField.MatchString(declaration) && !strings.Contains(declaration, "Optional") &&
+		!strings.Contains(declaration, "alias") && !strings.Contains(declaration, "Settings")
+}
 
 // readPydanticSettings records the variables that pydantic reads: the fields of a settings class, in any letter case,
 // after its env_prefix.
@@ -216,7 +225,12 @@ func (p *project) readPydanticSettings() {
 			prefix = m[1]
 		}
 		for _, field := range settingsField.FindAllStringSubmatch(class.Groups[1], -1) {
-			p.Reads(strings.ToUpper(prefix + field[1]))
+			name := strings.ToUpper(prefix + field[1])
+			p.Reads(name)
+
+			if isRequiredField(field[2]) && !strings.HasPrefix(name, "MODEL_") {
+				p.Requires(name, p.Find(class.At.File, field[0]))
+			}
 		}
 	}
 }

@@ -132,7 +132,8 @@ func (p *project) installSteps() (install, source detect.Step) {
 			inst.addCommand+detect.Line(strings.Repeat(" %s", len(p.addedLibraries)), p.addedLibraries...))
 	}
 
-	finish := detect.Run(append([]string{inst.projectCommand}, p.prepareCommands...)...)
+	finish := detect.Steps(detect.If(len(p.prepareCommands) > 0, detect.BuildVariables()),
+		detect.Run(append([]string{inst.projectCommand}, p.prepareCommands...)...))
 
 	if inst.needsSource {
 		return detect.Steps(detect.Run(inst.toolCommand), detect.Copy(".", "."), detect.Run(lines...)), finish

@@ -56,7 +56,8 @@ func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets d
 		precompile = "SECRET_KEY_BASE=unused bundle exec rake assets:precompile"
 	}
 
-	return assets, detect.Run("mkdir -p log tmp/pids", precompile)
+	return assets, detect.Steps(detect.If(precompile != "", detect.BuildVariables()),
+		detect.Run("mkdir -p log tmp/pids", precompile))
 }
 
 // checkSettings adds findings for the settings that expect more than a lab has.
