@@ -39,6 +39,8 @@ type packageManager struct {
 	lockFile string
 	// frozen is set if the lock file agrees with the manifests.
 	frozen bool
+	// peerOption is the option of npm that accepts the conflicts in the lock file, or "".
+	peerOption string
 }
 
 // isYarnBerry reports whether the manager is Yarn 2 or later, which shares little with Yarn 1.
@@ -101,6 +103,8 @@ func (p *project) chooseManager() packageManager {
 	}
 
 	m.frozen = m.lockFile != "" && p.checkLockFile(m)
+	m.peerOption = p.peerOption(m)
+
 	return m
 }
 
@@ -252,6 +256,7 @@ func (p *project) installCommand(s installScope) string {
 
 		// npm 6, which wrote lock files of format 1, did not install peer dependencies.
 		add(m.major > 6 && npmFormat1.MatchString(p.Text(m.lockFile)), "--legacy-peer-deps")
+		add(m.peerOption != "", m.peerOption)
 		add(true, "--no-audit --no-fund")
 
 	case m.tool == pnpm:
