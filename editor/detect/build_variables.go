@@ -11,7 +11,7 @@ import (
 
 // BuildVariables marks the place from which the steps of a stage run the project's own code, and so need its variables.
 // It belongs after the installation of the dependencies, which a changed value then does not repeat.
-func BuildVariables() Step { return Step{[]string{image.PublicComment}} }
+func BuildVariables() Step { return Step{lines: []string{image.PublicComment}} }
 
 // stagesWithVariables returns the stages, with the variables of the build in the place of BuildVariables.
 func (d *Description) stagesWithVariables() []Stage {
@@ -19,7 +19,7 @@ func (d *Description) stagesWithVariables() []Stage {
 	for n, s := range stages {
 		stages[n].Steps = nil
 		for _, line := range Steps(s.Steps...).lines {
-			step := Step{[]string{line}}
+			step := Step{lines: []string{line}}
 			if line == image.PublicComment {
 				step = d.buildVariables
 			}

@@ -159,6 +159,7 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 	p.findSecrets(d)
 	p.readAppJSON(d)
 	p.readAptfile(d)
+	p.avoidRetiredDebian(d)
 	p.provideDotenv(d)
 	p.findData(d)
 	d.existingVolumes = p.Choices.Volumes

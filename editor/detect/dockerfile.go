@@ -32,10 +32,14 @@ type Stage struct {
 
 // Step is zero or more instructions. The functions that return a Step quote texts from the project, so that they cannot
 // become syntax.
-type Step struct{ lines []string }
+type Step struct {
+	lines []string
+	// packages is set if the step is a result of Apt.
+	packages []string
+}
 
 func instruction(format string, args ...any) Step {
-	return Step{[]string{fmt.Sprintf(format, args...)}}
+	return Step{lines: []string{fmt.Sprintf(format, args...)}}
 }
 
 // Steps joins steps.
@@ -97,7 +101,7 @@ func RunCached(cache string, lines ...string) Step {
 
 // WriteFile writes lines into a file of the image.
 func WriteFile(name string, lines ...string) Step {
-	s := Step{[]string{`RUN printf '%s\n' \`}}
+	s := Step{lines: []string{`RUN printf '%s\n' \`}}
 	for _, line := range lines {
 		s.lines = append(s.lines, "    "+shellword.Join(line)+` \`)
 	}
@@ -107,12 +111,17 @@ func WriteFile(name string, lines ...string) Step {
 // Apt installs Debian packages, as root.
 func Apt(names ...string) Step {
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
-	return If(len(names) > 0, Run(
-		"apt-get update",
+	s := If(len(names) > 0, Run(
+		aptUpdate,
 		"apt-get install -y --no-install-recommends "+shellword.Join(names...),
 		"rm -rf /var/lib/apt/lists/*",
 	))
+
+	s.packages = names
+	return s
 }
+
+const aptUpdate = "apt-get update"
 
 // AsAppUser creates AppUser, who owns a home and AppDir. The steps after it run there, as that user.
 func AsAppUser() Step {

@@ -18,14 +18,17 @@ type gradle struct {
 	project          *detect.Project
 	allModules       []module
 	declaredVersions []declaredVersion
-	wrapperMajor     int // the wrapper's major version, or 0 if it is not known
+	// wrapperMajor and wrapperMinor are the wrapper's version, or 0 if it is not known.
+	wrapperMajor, wrapperMinor int
+	// toolchain is the version of Java that the build demands exactly. Its text is "" if there is none.
+	toolchain declaredVersion
 }
 
 var (
 	buildScript    = regexp.MustCompile(`(^|/)build\.gradle(\.kts)?$`)
 	buildLogic     = regexp.MustCompile(`(^|/)(buildSrc|build-logic|src|node_modules)/`)
 	comment        = regexp.MustCompile(`(?m)(^|\s)//.*$|^[ \t]*/\*(?s:.*?)\*/|^.*apply\W+false.*$`)
-	wrapperVersion = regexp.MustCompile(`(?m)^distributionUrl.*gradle-(\d+)\.`)
+	wrapperVersion = regexp.MustCompile(`(?m)^distributionUrl.*gradle-(\d+)\.(\d+)`)
 	javaVersion    = regexp.MustCompile(`(?:JavaLanguageVersion\.of|jvmToolchain|sourceCompatibility)[\s=("']+` +
 		`(?:JavaVersion\.(?:VERSION_|toVersion[("']+))?(\d[\d._]*)`)
 	// dependencyLine captures the artifact of "group:artifact", or the name in a version catalog.
@@ -58,6 +61,7 @@ func readGradle(p *detect.Project) *gradle {
 
 	if m := wrapperVersion.FindStringSubmatch(p.Text(gradleWrapper + ".properties")); m != nil {
 		g.wrapperMajor, _ = strconv.Atoi(m[1]) // an overflow yields the largest int
+		g.wrapperMinor, _ = strconv.Atoi(m[2])
 	}
 
 	// Gradle 9 needs Java 17, and Gradle 6 does not run on it (Gradle's "Compatibility Matrix").
@@ -89,6 +93,10 @@ func (g *gradle) readBuildScript(file string) {
 			strings.ReplaceAll(found[1], "_", "."),
 			g.project.Find(file, found[0]),
 		})
+
+		if !strings.HasPrefix(found[0], "sourceCompatibility") {
+			g.toolchain = g.declaredVersions[len(g.declaredVersions)-1]
+		}
 	}
 
 	for _, found := range dependencyLine.FindAllStringSubmatch(text, -1) {
@@ -138,12 +146,14 @@ func (g *gradle) buildTasks(m *module) string {
 // buildStage returns the Dockerfile stage that builds a module with the given major version of Java, or all modules if
 // built is nil. It uses the project's Gradle wrapper if there is one, and an image of Gradle otherwise.
 func (g *gradle) buildStage(built *module, java int) detect.Stage {
+	java = g.chooseJDK(java)
+
 	// The wrapper's jar is called directly, because its script often is not executable or has CRLF line endings.
 	s := detect.Stage{From: fmt.Sprintf("eclipse-temurin:%d-jdk", java), Name: "build", Fallback: []string{jdk}}
 	line := "java -cp " + gradleWrapper + ".jar org.gradle.wrapper.GradleWrapperMain"
 	if !g.project.Has(gradleWrapper + ".jar") {
 		major := 8
-		if g.wrapperMajor >= 9 || java > 21 {
+		if g.wrapperMajor >= 9 || java > 24 {
 			major = 9
 		}
 		s.From = fmt.Sprintf("gradle:%d-jdk%d", major, java)

@@ -3,7 +3,6 @@ package java
 import (
 	"regexp"
 	"slices"
-	"strconv"
 
 	"github.com/roboconf/workbench/editor/detect"
 )
@@ -46,11 +45,7 @@ func chooseVersion(p *detect.Project, declarations []declaredVersion) int {
 
 	highest := 0
 	for _, d := range declarations {
-		var version int
-		if m := versionText.FindStringSubmatch(d.text); m != nil {
-			version, _ = strconv.Atoi(m[1]) // an overflow yields the largest int
-		}
-
+		version := majorOf(d.text)
 		highest = max(highest, version)
 
 		if version == 0 || version > newestVersion+2 {

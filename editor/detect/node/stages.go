@@ -23,8 +23,6 @@ func (p *project) newStage(name string, installs bool, steps ...detect.Step) det
 	if installs && p.needsBuildTools() {
 		s.Fallback = slices.Concat(s.Fallback, []string{"libnode-dev", "g++", "make", "python3", "git"}, build)
 		run = nil
-	} else if p.version.tag == "16" && len(run) > 0 { // the default image uses Debian 10, whose packages have moved
-		s.From += "-bookworm-slim"
 	} else {
 		s.From += "-slim"
 	}
