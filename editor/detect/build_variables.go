@@ -2,6 +2,7 @@ package detect
 
 import (
 	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -59,15 +60,19 @@ func (p *Project) completeVariables(d *Description) {
 		return
 	}
 
+	// Bundlers read this file themselves, but would prefer a default.
+	production := p.readSettings(path.Join(d.Folder(), ".env.production"))
 	addresses := p.placeholderAddresses(d)
 	supplied := func(name string) bool {
 		_, hasDefault := d.Env[name]
-		return hasDefault || addresses[name] != "" || d.setsInImage(name)
+		isInProduction := slices.ContainsFunc(production, func(s Setting) bool { return s.Name == name })
+		return hasDefault || addresses[name] != "" || d.setsInImage(name) || (isInProduction && image.IsPublic(name))
 	}
 
 	p.generateSecrets(d, reads)
 	sample := p.Sample(d)
 	p.applySample(d, sample, reads, supplied)
+	p.applySample(d, p.developmentSettings(d), reads, supplied)
 
 	for _, v := range reads {
 		isInSample := slices.ContainsFunc(sample, func(s Setting) bool { return s.Name == v.Name })

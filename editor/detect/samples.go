@@ -64,6 +64,13 @@ func (p *Project) Sample(d *Description) []Setting {
 	return nil
 }
 
+// developmentSettings returns the public variables that only the development server would read.
+func (p *Project) developmentSettings(d *Description) []Setting {
+	return slices.DeleteFunc(p.readSettings(path.Join(d.Folder(), ".env.development")), func(s Setting) bool {
+		return !image.IsPublic(s.Name)
+	})
+}
+
 // readSettings returns the settings of an env file, or nil if the project lacks it.
 func (p *Project) readSettings(file string) []Setting {
 	if p.OnRead != nil && p.Has(file) {
@@ -147,14 +154,10 @@ func (d *Description) defaultFrom(s Setting, required bool) string {
 // applySample makes the harmless settings of a sample the defaults of the variables that the code reads. supplied
 // reports whether a variable already gets a value.
 func (p *Project) applySample(d *Description, sample []Setting, reads []Variable, supplied func(string) bool) {
-	// Bundlers read this file themselves, but prefer the variables that they are given.
-	production := p.readSettings(path.Join(d.Folder(), ".env.production"))
-
 	var taken []string
 	for _, s := range sample {
 		at := slices.IndexFunc(reads, func(v Variable) bool { return v.Name == s.Name })
-		isOverridden := slices.ContainsFunc(production, func(other Setting) bool { return other.Name == s.Name })
-		if at < 0 || supplied(s.Name) || isOverridden {
+		if at < 0 || supplied(s.Name) {
 			continue
 		}
 
