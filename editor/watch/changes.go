@@ -43,6 +43,7 @@ type Changes struct {
 	firstChange  time.Time
 	all          bool
 	pollInterval time.Duration // the time between bursts with All; 0 if the system reports every change
+	isUrgent     func(path string) bool // may be nil
 }
 
 // NewChanges returns a Changes that watches nothing yet.
@@ -98,6 +99,14 @@ func (c *Changes) Watch(folders []string, interval time.Duration) (cause i18n.Te
 	return cause
 }
 
+// SetUrgent sets the test for files whose saves are reported without any delay. A save in several steps may then be
+// reported several times. The test is called with a lock held, so it must not call c.
+func (c *Changes) SetUrgent(isUrgent func(path string) bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.isUrgent = isUrgent
+}
+
 // signal wakes up Next without blocking.
 func (c *Changes) signal() {
 	select {
@@ -126,14 +135,16 @@ func (c *Changes) recordEvent(e fsnotify.Event) Kind {
 
 // Next waits for the next burst. It returns false when ctx is canceled. Only one goroutine may call it.
 func (c *Changes) Next(ctx context.Context) (Burst, bool) {
-	pace := Pace{Quiet: debounceDelay, Brief: burstDelay, Limit: burstLimit, lastRescan: c.lastFullScan}
+	pace := Pace{Quiet: debounceDelay, Limit: burstLimit, lastRescan: c.lastFullScan}
 	for k := Nothing; ; {
 		c.mu.Lock()
 		sys := c.sys
 		pending := len(c.paths) > 0 || c.all
 		pace.Poll = c.pollInterval
 		pace.Polling(c.pollInterval > 0)
-		pace.Saved(c.isOneSave())
+		saved := c.savedFile()
+		pace.Saved(saved != "")
+		pace.Brief = c.delayAfter(saved)
 		c.mu.Unlock()
 
 		if !pending {
@@ -171,22 +182,35 @@ func (c *Changes) Next(ctx context.Context) (Burst, bool) {
 	}
 }
 
-// isOneSave reports whether the changed paths look like a completed save of one file. Editors first empty or remove the
-// file.
-func (c *Changes) isOneSave() bool {
-	if len(c.paths) > maxPathsPerSave {
-		return false
+// delayAfter returns how long to wait for more changes after the completed save of a file.
+func (c *Changes) delayAfter(saved string) time.Duration {
+	if saved != "" && c.isUrgent != nil && c.isUrgent(saved) {
+		return 0
 	}
 
-	written := 0
+	return burstDelay
+}
+
+// savedFile returns the file if the changed paths look like a completed save of one file, and "" otherwise. Editors
+// first empty or remove the file.
+func (c *Changes) savedFile() string {
+	if len(c.paths) > maxPathsPerSave {
+		return ""
+	}
+
+	var written []string
 	for path := range c.paths { // the order does not matter
 		if info, err := os.Lstat(path); err == nil &&
 			info.Mode().IsRegular() && info.Size() > 0 && !isHidden(info.Name()) {
-			written++
+			written = append(written, path)
 		}
 	}
 
-	return written == 1
+	if len(written) != 1 {
+		return ""
+	}
+
+	return written[0]
 }
 
 // takeBurst returns the changes that were collected so far, and starts a new burst.

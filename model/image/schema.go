@@ -55,6 +55,10 @@ func Keys() []properties.Key {
 		key(KeyVolume, volumeDefinitionType), key(KeyLabel, nil), key(KeyOption, nil),
 		key(KeyWatch, watchType), key(KeyWatchInclude, nil), key(KeyWatchIgnore, nil), key(KeyWatchExec, commandType),
 		key(KeyWatchSetup, properties.Bool), key(KeyFailureAction, properties.Choice(FailureRollback, FailurePause)),
+		key(KeyDevDockerfile, nil), key(KeyDevTarget, wordType), key(KeyDevCommand, commandType), key(KeyDevEnv, nil),
+		key(KeyDevRebuild, nil),
+		key(KeyTestDockerfile, nil), key(KeyTestTarget, wordType), key(KeyTestCommand, commandType), key(KeyTestEnv, nil),
+		key(KeyTestDatabase, properties.Choice(DatabaseSeparate, DatabaseRunner, DatabaseLab)),
 	}
 }
 

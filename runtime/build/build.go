@@ -48,6 +48,8 @@ type Request struct {
 	Source      string // the absolute path of the folder with the model
 	Project     string // the absolute path that relative paths start from
 	Environment string // "" for the lab
+	// Mode selects the keys of the recipes that apply. It only counts for a lab.
+	Mode image.Mode
 	// Variables contains the variables that the environment or the lab sets.
 	Variables config.Variables
 	// Shell looks up a variable in the user's shell.
@@ -119,6 +121,12 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 		return template.Lock{}, err
 	}
 
+	if p.needsKit(ctx, e) {
+		q.Progress("using the production build, because no mirror answers and the kit has no development dependencies")
+		q.Mode = image.Production
+		return Run(ctx, e, q)
+	}
+
 	if uses := p.requiredPermissions(); len(uses) > 0 {
 		if err := q.Allow(uses); err != nil {
 			return template.Lock{}, err
@@ -146,7 +154,7 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 		c := p.components[name]
 		p.notes = append(p.notes, c.buildNotes...)
 		locked := template.Locked{
-			Recipe:     template.SpecDigest(c.spec),
+			Recipe:     template.SpecDigest(q.Template.Images[name]),
 			Properties: c.machineProperties(),
 			Debug:      c.debugSettings(),
 		}
@@ -167,6 +175,7 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 	lock.EnvFiles = p.envFiles
 	p.noteHiddenSource(ctx)
 	p.noteDeletions()
+	p.noteDevelopment()
 
 	if q.Environment != "" {
 		p.noteIgnoredFiles(ctx)
@@ -270,7 +279,7 @@ func (p *project) addComponent(name string, dependents []string) *component {
 		return c
 	}
 
-	c := p.newComponent(name, p.Template.Images[name])
+	c := p.newComponent(name, p.Template.Images[name].In(p.mode()))
 	p.components[name] = c
 
 	dependents = append(dependents, name)

@@ -252,7 +252,12 @@ func slug(text string) string {
 // tagPrefix returns the name of a built image without its ID. Each environment has its own tags, so that the builds of
 // a lab never remove the image of a release.
 func (c *component) tagPrefix() string {
-	return repositoryPrefix(c.Template.Name) + slug(c.name) + ":" + slug(cmp.Or(c.Environment, "lab")) + "-"
+	environment := cmp.Or(c.Environment, "lab")
+	if c.mode() == image.Test {
+		environment = labTestEnvironment
+	}
+
+	return repositoryPrefix(c.Template.Name) + slug(c.name) + ":" + slug(environment) + "-"
 }
 
 func repositoryPrefix(application string) string { return "roboconf/" + slug(application) + "." }
@@ -403,7 +408,7 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	j.tags = func(id string) (tags []string) {
 		for _, c := range group {
 			tags = append(tags, c.tagFor(id), tagWithID(c.privateTagPrefix(), id))
-			if c.image != "" {
+			if c.image != "" && !c.hasOtherBuild() { // The user may push that name.
 				tags = append(tags, c.image)
 			}
 		}
@@ -439,7 +444,12 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 		prefixes = append(prefixes, c.tagPrefix(), c.privateTagPrefix())
 	}
 
-	if err := e.KeepTags(ctx, KeptImages, prefixes...); err != nil && ctx.Err() == nil {
+	kept := KeptImages
+	if p.mode() == image.Test { // No release needs them.
+		kept = 1
+	}
+
+	if err := e.KeepTags(ctx, kept, prefixes...); err != nil && ctx.Err() == nil {
 		p.Progress(i18n.FromError(err)) // The next build tries again.
 	}
 

@@ -61,6 +61,7 @@ func (p *project) routes() (list []*route.Route) {
 
 		c.addBuildToRoute(r)
 		c.addProgramToRoute(r)
+		c.addDevelopmentToRoute(r)
 		list = append(list, r)
 	}
 

@@ -100,6 +100,7 @@ var keySamples = map[string][]string{
 	"volume.<NAME>":                 {"data", "name=a", "name=b"},
 	"localhost":                     {"", "81:db:80", "82:db:80"},
 	"update.failure-action":         {"", image.FailureRollback, image.FailurePause},
+	"test.database":                 {"", image.DatabaseRunner, image.DatabaseLab},
 	"web.check":                     {"", "/", "/health"},
 	"backup.host-key":               {"", hostKeyStart + "A", hostKeyStart + "B"},
 }

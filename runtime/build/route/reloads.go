@@ -28,14 +28,15 @@ var (
 	}{
 		{regexp.MustCompile(`--no-?reload|vite (preview|build)| & |concurrently|--reload-dir|` +
 			`nodemon .*-(w|i|-watch|-ignore) `), Nothing},
-		{regexp.MustCompile(`(^|[ /])(vite|air|(next|nuxt|astro) dev|react-scripts start|webpack-dev-server|` +
+		{regexp.MustCompile(`(^|[ /])(vite|air|(next|nux[ti]|astro|react-router|vinxi) dev|remix vite:dev|` +
+			`(react-scripts|react-app-rewired|craco|docusaurus) start|gatsby develop|webpack-dev-server|` +
 			`(ng|webpack|vue-cli-service) serve)( |$)`), Everything},
 		// django/template/autoreload.py resets the loaders, but only under runserver.
 		{regexp.MustCompile(`(manage\.py|django-admin|-m django) runserver`), Django},
 		// auto_reload of Jinja is on in starlette/templating.py, and follows debug in flask/app.py.
 		{regexp.MustCompile(`flask .*--debug( |$)|fastapi dev`), Jinja},
 		{regexp.MustCompile(`(corn|flask) .*--reload( |$)`), Python},
-		{regexp.MustCompile(`(^|[ /])(nodemon|ts-node-dev|tsx watch|(node|nest) .*--watch)( |$)`), JavaScript},
+		{regexp.MustCompile(`(^|[ /])(nodemon|ts-node-dev|tsnd|tsx watch|(node|nest|tsx) .*--watch)( |$)`), JavaScript},
 		{regexp.MustCompile(`^(\S*entrypoint\S* )?(nginx|php-fpm|(apache2|httpd)-foreground)( |$)`), Pages},
 	}
 	npmRunPattern     = regexp.MustCompile(`(?:^| )(?:p?npm|yarn)(?: run)? ([\w:-]+)`)

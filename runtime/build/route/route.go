@@ -28,6 +28,8 @@ type Route struct {
 	Rules  []Rule
 	// MountsCode means that the working directory of the program is inside one of Mounts.
 	MountsCode bool
+	// RunsSource means that the image is that of a development server, so that only dependencies need a build.
+	RunsSource bool
 	// Shared lists the folders that any component of the application can write to.
 	Shared []string
 	// Recipe is set if machines get the files of Context through a recipe, not through an image. The paths in
@@ -121,6 +123,8 @@ var (
 	// projectMetadataPattern matches files that programs hardly ever read, such as a README.
 	projectMetadataPattern = regexp.MustCompile(`^((README|LICEN[CS]E|CHANGELOG|CONTRIBUTING)(\.\w+)?|\.git\w+|` +
 		`\.(github|vscode|idea)/.*)$`)
+	// installInputPattern matches the files besides manifests from which an installation generates code.
+	installInputPattern = regexp.MustCompile(`\.(prisma|patch|gyp)$`)
 	migrationPattern = regexp.MustCompile(`(?i)(^|/)(migrat(e|ions?)|alembic|db/changelog|drizzle)[./]`)
 )
 
@@ -262,6 +266,10 @@ func (r *Route) effectByBuild(file string) Effect {
 		fate = r.Flow.Of(name)
 	} else if r.Recipe != nil {
 		fate = dockerfile.Fate{Places: []dockerfile.ImageFile{{Path: name}}}
+	}
+
+	if r.RunsSource && len(fate.Places) > 0 && !dockerfile.IsManifest(name) && !installInputPattern.MatchString(name) {
+		fate.Read = false
 	}
 
 	switch {

@@ -24,6 +24,8 @@ type Options struct {
 	Source  Source
 	Choices api.Choices
 	Trust   bool // builds may read outside of the project
+	// Production keeps the production build during live reload.
+	Production bool
 	// Recreate holds new stamps for the components whose containers must be replaced.
 	Recreate build.Stamps
 }
@@ -35,6 +37,7 @@ func New(h *reach.Host, d reach.Deployed, o Options) *workflow.Workflow {
 	images := imaging.Build{Host: h, To: d, Dir: d.Source, Environment: d.Environment, Choices: o.Choices}
 	images.EnvFiles = o.Source.EnvFiles
 	images.Recreate = o.Recreate
+	images.Production = o.Production
 	p := &project{Source: o.Source, images: images, buildSlot: make(chan struct{}, 1), trust: o.Trust}
 
 	w := &workflow.Workflow{

@@ -32,6 +32,7 @@ type Build struct {
 	Dir, Environment string
 	Choices          api.Choices
 	Trust            bool         // builds may read outside of the project
+	Production       bool         // live reload keeps the production build
 	EnvFiles         []string     // their variables take precedence over .env
 	Recreate         build.Stamps // see build.Request.Recreate
 	Progress         func(i18n.Text)
@@ -99,6 +100,8 @@ func (b Build) Run(ctx context.Context, t *template.Template) error {
 	defer e.Close()
 
 	q := b.newEngineRequest(root, t)
+	q.Mode = b.chooseMode(root, q.Source)
+
 	if b.Environment == "" {
 		q.SeesFiles = e.CanMountPath
 	} else if to, err := environment.Read(b.Dir, b.Environment); err == nil { // chooseEngine has reported errors

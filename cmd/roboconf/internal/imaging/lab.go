@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -35,7 +36,11 @@ func (b Build) Watch(ctx context.Context, c *client.Client, report func(present.
 	var routes []*route.Route
 	if build.MayHaveImages(b.Dir) {
 		if t, _ := template.Read(b.Dir); HasImages(t) { // the plan reports invalid files
-			routes = build.Routes(b.newRequest(t))
+			q := b.newRequest(t)
+			if !b.Production {
+				q.Mode = image.Development
+			}
+			routes = build.Routes(q)
 		}
 	}
 
@@ -45,6 +50,9 @@ func (b Build) Watch(ctx context.Context, c *client.Client, report func(present.
 	session := saves.Start(ctx, q.Project, routes, &lab{Build: b, client: c}, report)
 	if root, err := deployment.Root(os.Getenv); err == nil { // the plan reports an error
 		session.TakeTurns(deployment.LockPath(root, q.Source, "") + ".watch")
+		if !b.Production {
+			session.HoldWhileFollowing(developmentLock(root, q.Source))
+		}
 	}
 
 	return session
@@ -181,6 +189,7 @@ func (l *lab) OpenStage(ctx context.Context, component, stage string) (saves.Scr
 	}
 
 	q := l.newRequest(t)
+	q.Mode = l.chooseMode(root, q.Source)
 	q.Mirrors, q.Cache = mirrors.ThisHost(), filepath.Dir(deployment.LockPath(root, q.Source, ""))
 
 	id, err := build.BuildStage(ctx, &docker.Builder{Engine: e, Cache: q.Cache}, q, component, stage)

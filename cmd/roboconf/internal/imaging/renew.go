@@ -27,15 +27,7 @@ func (b Build) Renew(ctx context.Context, t *template.Template, renew RenewFunc,
 		return nil, err
 	}
 
-	engines, builds, err := b.chooseEngine(ctx, root, t.Name)
-	if err != nil {
-		return nil, err
-	}
-	if !builds {
-		return nil, errRunsNoImages
-	}
-
-	e, err := docker.Connect(ctx, engines, "")
+	e, err := b.connectBuilder(ctx, root, t.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -43,6 +35,19 @@ func (b Build) Renew(ctx context.Context, t *template.Template, renew RenewFunc,
 
 	q := b.newEngineRequest(root, t)
 	return renew(ctx, &docker.Builder{Engine: e, Cache: q.Cache}, q, r)
+}
+
+// connectBuilder connects to the engine that builds the images of the application with the given name.
+func (b Build) connectBuilder(ctx context.Context, root, name string) (*docker.Engine, error) {
+	engines, builds, err := b.chooseEngine(ctx, root, name)
+	if err != nil {
+		return nil, err
+	}
+	if !builds {
+		return nil, errRunsNoImages
+	}
+
+	return docker.Connect(ctx, engines, "")
 }
 
 // newEngineRequest is like newRequest, and adds what a build on an engine needs.

@@ -16,6 +16,10 @@ type watchLock struct {
 	mu   sync.Mutex
 	file string         // "" if there are no other sessions
 	lock *filelock.File // nil unless this session follows the saves
+
+	// extraFile is locked too while this session follows the saves, unless it is "".
+	extraFile string
+	extraLock *filelock.File
 }
 
 // TakeTurns sets the file that the sessions of a lab lock while they are not paused, so that only one of them follows
@@ -25,6 +29,14 @@ func (s *Session) TakeTurns(file string) {
 	defer s.watchLock.mu.Unlock()
 	s.watchLock.file = file
 	_ = os.MkdirAll(filepath.Dir(file), 0o700) // without a lock, saves are still followed
+}
+
+// HoldWhileFollowing names another file that this session locks while it follows the saves. Builds in any process can
+// tell from it that the lab is in development mode.
+func (s *Session) HoldWhileFollowing(file string) {
+	s.watchLock.mu.Lock()
+	defer s.watchLock.mu.Unlock()
+	s.watchLock.extraFile = file
 }
 
 // Yields returns a message that names the other process that follows the saves, or "" if there is none. In that case
@@ -48,5 +60,17 @@ func (s *Session) Yields() i18n.Text {
 		c.lock = nil
 	}
 
+	c.updateExtraLock()
 	return ""
+}
+
+// updateExtraLock takes or releases the lock of extraFile, so that it is held together with the main lock.
+func (c *watchLock) updateExtraLock() {
+	switch {
+	case c.lock != nil && c.extraLock == nil && c.extraFile != "":
+		c.extraLock, _ = filelock.Open(c.extraFile) // if a build is just testing it, the next call tries again
+	case c.lock == nil && c.extraLock != nil:
+		_ = c.extraLock.Close() // nothing is lost
+		c.extraLock = nil
+	}
 }

@@ -183,7 +183,23 @@ func (s *Session) setRoutes(routes []*route.Route) {
 	s.routesOfBuild = routes
 	s.routes = withSourceFiles(routes, s.sourceFiles)
 	s.followsRecipes.Store(slices.ContainsFunc(routes, isRecipe))
+	s.changes.SetUrgent(func(file string) bool { return isHotReloaded(routes, file) })
 	s.reportWatchProblems(s.tracker.setRoutes(s.ctx, s.routes))
+}
+
+// isHotReloaded reports whether a file only goes to development servers that update their pages. Such a save restarts
+// nothing, so there is no reason to wait for the next files.
+func isHotReloaded(routes []*route.Route, file string) (isReloaded bool) {
+	for _, r := range routes {
+		e := r.Of(file)
+		if e.Rebuild || e.Restart || e.Migrate || e.Exec != nil {
+			return false
+		}
+
+		isReloaded = isReloaded || (e.Left && r.Reloads == route.Everything && !e.None())
+	}
+
+	return isReloaded
 }
 
 // reportWatchProblems tells the user why saves are noticed late or not at all. It does not repeat the previous message.

@@ -72,6 +72,7 @@ type outputOptions struct {
 // labOptions are the flags that only roboconf up has.
 type labOptions struct {
 	watch, keep        bool
+	production bool // --watch keeps the production build
 	scenario, broker   string
 	reports, reportsTo string
 	heartbeat, grace   time.Duration
@@ -162,6 +163,8 @@ func (o options) validateLab() error {
 		return i18n.Errorf("--force-recreate cannot be used with --dry-run, --apply or --scenario")
 	case o.until != "" && lab.watch:
 		return i18n.Errorf("--watch stays in the foreground, so it cannot be used with -d or --until")
+	case lab.production && !lab.watch:
+		return i18n.Errorf("--production needs --watch; without it, the production build is always used")
 	case o.request.AtOnce && (lab.watch || lab.scenario != ""):
 		return i18n.Errorf("--at-once cannot be used with --watch or --scenario")
 	case (lab.reports == "") != (lab.reportsTo == ""):

@@ -198,6 +198,7 @@ func (r *runner) attach(d reach.Deployed) {
 	r.out.selector = r.selector(d.Source)
 	r.workflow = flow.New(r.host, d, flow.Options{
 		Source: r.source, Choices: r.request.Choices, Trust: r.consent.trust, Recreate: r.stamps,
+		Production: r.lab.production,
 	})
 }
 

@@ -37,8 +37,9 @@ func Command(s cli.Streams, h *reach.Host, scale ScaleFunc) *cobra.Command {
 			"foreground and shows the logs. Ctrl-C then stops an application that this command has started; " +
 			"its volumes are kept.\n" +
 			"\n" +
-			"With --watch, each saved file is copied into its containers, and their programs restart. " +
-			"A changed dependency, Dockerfile or model is built and applied.\n" +
+			"With --watch, the services run in development mode: with their development dependencies, and with " +
+			"their development server if they have one. Each saved file is copied into its containers, whose " +
+			"programs reload it or are restarted. A changed dependency, Dockerfile or model is built and applied.\n" +
 			"\n" +
 			"Without a container engine, the services are only simulated.\n" +
 			"\n" +
@@ -70,6 +71,7 @@ func Command(s cli.Streams, h *reach.Host, scale ScaleFunc) *cobra.Command {
 
 	cmd.Flags().BoolVarP(&detach, "detach", "d", false, "exit when everything is running, and leave it running")
 	cmd.Flags().BoolVarP(&o.lab.watch, "watch", "w", false, "apply each file when it is saved (live reload)")
+	cmd.Flags().BoolVar(&o.lab.production, "production", false, "with --watch: keep the production build")
 	cmd.Flags().StringArrayVar(&o.source.Profiles, "profile", nil, "also start the services of this Compose profile")
 	cmd.Flags().StringArrayVar(&o.source.EnvFiles, "env-file", nil, "read the variables of the Compose file from this file")
 	cmd.Flags().BoolVar(&o.request.NoDeps, "no-deps", false, "do not start or update the services that SERVICE needs")
