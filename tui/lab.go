@@ -162,6 +162,7 @@ func (rc *runController) adoptLab(lab live.Lab, l Lab) {
 	rc.setSnapshot(rc.snap)
 	rc.queueCmd(rc.cfg.WaitForUpdate(lab))
 	rc.showOpenLab()
+	rc.handleLabSaves() // the first build must know whether live reload is on
 	rc.indexProjectFiles()
 	rc.fetchDrift()
 	rc.fetchBackups()

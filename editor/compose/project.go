@@ -47,6 +47,10 @@ type program struct {
 	facets, secrets []string
 	// localhost holds the items of image.KeyLocalhost for all processes.
 	localhost []string
+	// developmentFile is the Dockerfile for development and tests as recipes name it, or "". isLive is set if a lab with
+	// live reload uses it.
+	developmentFile string
+	isLive          bool
 	// schema is the job that creates the tables, or nil.
 	schema *process
 }
@@ -140,6 +144,9 @@ func (c *conversion) addProgram(p *program) error {
 	}
 
 	c.addProcesses(p, base, d, processes)
+	if err := c.addDevelopment(p); err != nil {
+		return err
+	}
 
 	c.noteMissingVariables(p, base)
 

@@ -53,6 +53,10 @@ func (c *conversion) convertService(s *service) {
 		}
 	}
 
+	if s.program != nil && s.program.isGenerated() {
+		c.convertDevelopment(s)
+	}
+
 	c.convertFields(s, serviceTreatments, "", reflect.ValueOf(s.ServiceConfig))
 	c.refuseInvalid(s)
 }

@@ -70,6 +70,9 @@ type Description struct {
 	// Missing lists the variables that the program needs, and for which no value can be made up.
 	Missing []Variable
 
+	// Development describes the development server and the tests.
+	Development Development
+
 	// Needs lists the services that the program's drivers suggest.
 	Needs []Need
 	// LegacyMongoDB is set if the program's driver sends OP_QUERY, which MongoDB has refused since 5.1.
@@ -170,6 +173,7 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 	p.finalizeRelease(d, hasDriver)
 
 	p.completeVariables(d)
+	p.finalizeDevelopment(d)
 
 	if p.err == nil {
 		_, p.err = d.Dockerfile()

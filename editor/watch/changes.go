@@ -42,7 +42,7 @@ type Changes struct {
 	paths        map[string]bool
 	firstChange  time.Time
 	all          bool
-	pollInterval time.Duration // the time between bursts with All; 0 if the system reports every change
+	pollInterval time.Duration          // the time between bursts with All; 0 if the system reports every change
 	isUrgent     func(path string) bool // may be nil
 }
 

@@ -29,6 +29,7 @@ const (
 	KeyTestDockerfile = "test.dockerfile"
 	KeyTestTarget     = "test.target"
 	KeyTestCommand    = "test.command"
+	KeyTestWorkdir    = "test.workdir"
 	KeyTestEnv        = "test.env."
 	KeyTestDatabase   = "test.database"
 )

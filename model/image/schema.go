@@ -58,7 +58,7 @@ func Keys() []properties.Key {
 		key(KeyDevDockerfile, nil), key(KeyDevTarget, wordType), key(KeyDevCommand, commandType), key(KeyDevEnv, nil),
 		key(KeyDevRebuild, nil),
 		key(KeyTestDockerfile, nil), key(KeyTestTarget, wordType), key(KeyTestCommand, commandType), key(KeyTestEnv, nil),
-		key(KeyTestDatabase, properties.Choice(DatabaseSeparate, DatabaseRunner, DatabaseLab)),
+		key(KeyTestWorkdir, absolutePathType), key(KeyTestDatabase, properties.Choice(DatabaseSeparate, DatabaseRunner, DatabaseLab)),
 	}
 }
 

@@ -45,6 +45,50 @@ func Run(t *testing.T, languages ...detect.Language) {
 	}
 }
 
+// RunDevelopment describes each project testdata/development/NAME.txtar, and compares its development mode and its
+// tests with NAME.golden in that folder.
+func RunDevelopment(t *testing.T, languages ...detect.Language) {
+	files, _ := filepath.Glob("testdata/development/*.txtar")
+	if len(files) == 0 {
+		t.Fatal("testdata/development has no project")
+	}
+
+	for _, file := range files {
+		name := strings.TrimSuffix(filepath.Base(file), ".txtar")
+		t.Run(name, func(t *testing.T) {
+			archive, err := txtar.ParseFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			d, err := detect.Describe(languages, projectOf(archive, func(text string) []byte { return []byte(text) }))
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			golden.Equal(t, "development/"+name+".golden", []byte(describeDevelopment(t, d)))
+		})
+	}
+}
+
+// describeDevelopment returns the Dockerfile for development, if there is one, and the rest of Description.Development.
+func describeDevelopment(t *testing.T, d *detect.Description) (text string) {
+	dev := d.Development
+	if dev.Stages != nil {
+		var err error
+		if text, err = d.DevelopmentDockerfile(); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	text += fmt.Sprintf("----\nlive: %v\nstart: %q\nenv: %v\nrebuild: %v\n", dev.Live, dev.Start, dev.Env, dev.Rebuild)
+	if dev.Test != nil {
+		text += fmt.Sprintf("test: %+v\n", *dev.Test)
+	}
+
+	return text
+}
+
 // Fuzz replaces each file of the projects in testdata by any text. Nothing may panic.
 func Fuzz(f *testing.F, languages ...detect.Language) {
 	files, _ := filepath.Glob("testdata/*.txtar")
@@ -89,22 +133,7 @@ func asUTF16(text string) (data []byte) {
 func describeArchive(
 	languages []detect.Language, archive *txtar.Archive, save func(string) []byte,
 ) (dockerfile, rest string) {
-	fsys := fstest.MapFS{}
-	for _, f := range archive.Files {
-		fsys[f.Name] = &fstest.MapFile{Data: save(string(f.Data))}
-	}
-
-	var choices detect.Choices
-	for line := range strings.SplitSeq(string(archive.Comment), "\n") {
-		switch key, value, _ := strings.Cut(line, ": "); key {
-		case "app":
-			choices.App = value
-		case "start":
-			choices.Start = value
-		}
-	}
-
-	p := detect.NewProject(fsys, slices.Sorted(maps.Keys(fsys)), choices)
+	p := projectOf(archive, save)
 	d, err := detect.Describe(languages, p)
 	if err != nil {
 		return "", fmt.Sprintln("error:", err)
@@ -145,4 +174,24 @@ func describeArchive(
 	}
 
 	return dockerfile, rest
+}
+
+// projectOf returns the project in an archive. save encodes its files.
+func projectOf(archive *txtar.Archive, save func(string) []byte) *detect.Project {
+	fsys := fstest.MapFS{}
+	for _, f := range archive.Files {
+		fsys[f.Name] = &fstest.MapFile{Data: save(string(f.Data))}
+	}
+
+	var choices detect.Choices
+	for line := range strings.SplitSeq(string(archive.Comment), "\n") {
+		switch key, value, _ := strings.Cut(line, ": "); key {
+		case "app":
+			choices.App = value
+		case "start":
+			choices.Start = value
+		}
+	}
+
+	return detect.NewProject(fsys, slices.Sorted(maps.Keys(fsys)), choices)
 }

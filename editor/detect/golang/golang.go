@@ -78,6 +78,8 @@ func Describe(p *detect.Project) *detect.Description {
 
 	proposeServices(p, w, d)
 	d.Stages = buildStages(p, w, v, outputs, runsGo)
+	d.Development = describeTests(p, w, d.Stages[0])
+
 	return d
 }
 

@@ -10,3 +10,5 @@ import (
 func TestProjects(t *testing.T) { detecttest.Run(t, golang.Language) }
 
 func FuzzProjects(f *testing.F) { detecttest.Fuzz(f, golang.Language) }
+
+func TestDevelopment(t *testing.T) { detecttest.RunDevelopment(t, golang.Language) }

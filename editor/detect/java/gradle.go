@@ -146,6 +146,20 @@ func (g *gradle) buildTasks(m *module) string {
 // buildStage returns the Dockerfile stage that builds a module with the given major version of Java, or all modules if
 // built is nil. It uses the project's Gradle wrapper if there is one, and an image of Gradle otherwise.
 func (g *gradle) buildStage(built *module, java int) detect.Stage {
+	s, line := g.baseStage(java)
+	line += " -g " + gradleCache + " --no-daemon "
+	if built != nil && built.dir != "." {
+		line += detect.Line("-p %s ", built.dir)
+	}
+
+	s.Steps = compileSteps(gradleCache, line+g.buildTasks(built))
+	return s
+}
+
+const gradleCache = "/var/cache/gradle"
+
+// baseStage returns a stage without steps that can run Gradle, and the command that runs it.
+func (g *gradle) baseStage(java int) (detect.Stage, string) {
 	java = g.chooseJDK(java)
 
 	// The wrapper's jar is called directly, because its script often is not executable or has CRLF line endings.
@@ -161,11 +175,5 @@ func (g *gradle) buildStage(built *module, java int) detect.Stage {
 		line = "gradle"
 	}
 
-	line += " -g /var/cache/gradle --no-daemon "
-	if built != nil && built.dir != "." {
-		line += detect.Line("-p %s ", built.dir)
-	}
-
-	s.Steps = compileSteps("/var/cache/gradle", line+g.buildTasks(built))
-	return s
+	return s, line
 }

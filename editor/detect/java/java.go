@@ -58,6 +58,8 @@ type buildTool interface {
 	versions() []declaredVersion
 	// buildStage returns the stage that builds a module, or all modules if m is nil.
 	buildStage(m *module, java int) detect.Stage
+	// testStage returns the stage in which the tests run, and their command.
+	testStage(java int) (detect.Stage, string)
 	// outputDir returns the folder of a module that holds the build results.
 	outputDir() string
 }
@@ -81,6 +83,7 @@ func describe(p *detect.Project) *detect.Description {
 	}
 
 	proposeServices(p, d, m, tool.modules())
+	d.Development = describeTests(p, tool, java)
 
 	run := detect.Stage{
 		From:     fmt.Sprintf("eclipse-temurin:%d-jre", java),

@@ -10,3 +10,5 @@ import (
 func TestProjects(t *testing.T) { detecttest.Run(t, java.Language) }
 
 func FuzzProjects(f *testing.F) { detecttest.Fuzz(f, java.Language) }
+
+func TestDevelopment(t *testing.T) { detecttest.RunDevelopment(t, java.Language) }

@@ -224,11 +224,7 @@ func mavenBase(java int) detect.Stage {
 // buildStage returns the Dockerfile stage that packages a module with the given major version of Java, or all modules
 // if built is nil. The stage skips the tests.
 func (m *maven) buildStage(built *module, java int) detect.Stage {
-	line := mvn + " -DskipTests"
-	if m.usesDefaultCompiler { // the fallback's Maven would compile for Java 5
-		line += fmt.Sprintf(" -Dmaven.compiler.source=%d -Dmaven.compiler.target=%[1]d", java)
-	}
-
+	line := mvn + " -DskipTests" + m.compilerOptions(java)
 	if built != nil && built.dir != "." {
 		line += detect.Line(" -pl %s -am", built.dir)
 	}
@@ -243,4 +239,14 @@ func (m *maven) buildStage(built *module, java int) detect.Stage {
 	s.Steps = compileSteps(mavenCache, line)
 
 	return s
+}
+
+// compilerOptions returns the options that set the version of Java, if the project does not. The fallback's Maven would
+// compile for Java 5.
+func (m *maven) compilerOptions(java int) string {
+	if !m.usesDefaultCompiler {
+		return ""
+	}
+
+	return fmt.Sprintf(" -Dmaven.compiler.source=%d -Dmaven.compiler.target=%[1]d", java)
 }

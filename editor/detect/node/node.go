@@ -75,6 +75,11 @@ func describe(files *detect.Project) *detect.Description {
 	}
 
 	d.Summary = append(summary, d.Summary...)
+
+	scratch := *p
+	scratch.Project = p.Scratch()
+	d.Development = scratch.describeDevelopment(d, site != nil)
+
 	d.HasPages = d.HasPages || p.rendersPages(p.app)
 	return d
 }

@@ -10,3 +10,5 @@ import (
 func TestProjects(t *testing.T) { detecttest.Run(t, node.Language) }
 
 func FuzzProjects(f *testing.F) { detecttest.Fuzz(f, node.Language) }
+
+func TestDevelopment(t *testing.T) { detecttest.RunDevelopment(t, node.Language) }

@@ -148,8 +148,11 @@ func (p *project) directCommand(m *manifest, script string) string {
 	if p.usesPlugAndPlay() || len(p.Search(managerVariable)) > 0 {
 		return p.runScriptCommand(script)
 	}
-	return p.inlineScript(m, script, 5)
+	return p.inlineScript(m, script, maxInlineDepth)
 }
+
+// maxInlineDepth is how many calls of other scripts are inlined.
+const maxInlineDepth = 5
 
 // inlineScript returns the text of a script, with calls of other scripts inlined up to depth. It returns a call through
 // the package manager if the script cannot be inlined.

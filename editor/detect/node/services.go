@@ -109,6 +109,7 @@ func (p *project) hasLegacyMongoDB() bool {
 }
 
 var (
+	databaseConfigFiles = []string{"config.json", "config.js", "database.json", "database.js", "knexfile.js"}
 	developmentSettings = regexp.MustCompile(`(?m)^\s*["']?development["']?\s*:\s*\{`)
 	// productionVariable matches settings for production that come from variables.
 	productionVariable = regexp.MustCompile(`(?s)\bproduction["']?\s*:.*(use_env_variable|env\b)`)
@@ -117,8 +118,7 @@ var (
 // chooseNodeEnv keeps NODE_ENV at development if Sequelize or Knex select their database by it, and the production
 // settings are missing or unchanged from the template.
 func (p *project) chooseNodeEnv(d *detect.Description) {
-	configFiles := []string{"config.json", "config.js", "database.json", "database.js", "knexfile.js"}
-	for _, m := range p.Search(developmentSettings, configFiles...) {
+	for _, m := range p.Search(developmentSettings, databaseConfigFiles...) {
 		if p.app.findDependency("sequelize", "knex") != "" && !productionVariable.MatchString(p.Code(m.At.File)) {
 			d.Env = map[string]string{"NODE_ENV": "development"}
 			p.Note(m.At,

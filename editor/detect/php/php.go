@@ -82,6 +82,7 @@ func describe(p *detect.Project) *detect.Description {
 		detect.If(assets.Build != "", detect.BuildVariables()),
 		detect.Run(append(f.build, assets.Build)...),
 	}}}
+	d.Development = describeTests(p, d.Stages)
 
 	return d
 }

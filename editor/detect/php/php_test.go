@@ -10,3 +10,5 @@ import (
 func TestProjects(t *testing.T) { detecttest.Run(t, php.Language, php.Pages) }
 
 func FuzzProjects(f *testing.F) { detecttest.Fuzz(f, php.Language, php.Pages) }
+
+func TestDevelopment(t *testing.T) { detecttest.RunDevelopment(t, php.Language) }

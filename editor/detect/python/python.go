@@ -44,6 +44,8 @@ type project struct {
 	installer installer
 	// addedLibraries lists the libraries that the project needs and does not declare.
 	addedLibraries []string
+	// developmentSteps install the development dependencies. They are empty for the production image.
+	developmentSteps detect.Step
 	// prepareCommands run once the source has been copied.
 	prepareCommands []string
 	// createsTables is set if the release command calls tablesScript.
@@ -69,12 +71,19 @@ func describe(files *detect.Project) *detect.Description {
 	p.readPydanticSettings()
 	p.desc.Installs = len(p.libraries)+len(p.addedLibraries) > 0 ||
 		p.installer.projectCommand != "" || p.installer.needsSource
-	p.desc.Stages = p.buildStages()
-
-	last := &p.desc.Stages[len(p.desc.Stages)-1]
-	last.Steps = append(last.Steps, p.writeTablesScript())
+	p.desc.Stages = p.imageStages()
+	p.desc.Development = p.describeDevelopment()
 
 	return p.desc
+}
+
+// imageStages returns all stages of the image.
+func (p *project) imageStages() []detect.Stage {
+	stages := p.buildStages()
+	last := &stages[len(stages)-1]
+	last.Steps = append(last.Steps, p.writeTablesScript())
+
+	return stages
 }
 
 // compileStdlib makes the program start three times faster. The official image has no .pyc files
@@ -95,6 +104,7 @@ func (p *project) buildStages() []detect.Stage {
 		detect.Env("PYTHONUNBUFFERED", "1", "VIRTUAL_ENV", venv),
 		detect.If(p.installer.name == "uv", detect.Env("UV_NO_SYNC", "1")))
 	install, source := p.installSteps()
+	install = detect.Steps(install, p.developmentSteps)
 
 	if len(build) == 0 {
 		hint := detect.If(p.desc.Installs,

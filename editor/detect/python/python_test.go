@@ -33,3 +33,5 @@ func TestRangesAreEvaluatedAsAWhole(t *testing.T) {
 		}
 	}
 }
+
+func TestDevelopment(t *testing.T) { detecttest.RunDevelopment(t, Language) }

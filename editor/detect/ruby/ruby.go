@@ -58,6 +58,7 @@ func describe(p *detect.Project) *detect.Description {
 			detect.CopyFrom("build", detect.AppDir, "."),
 		}},
 	}
+	d.Development = describeTests(p, d.Stages)
 
 	return d
 }

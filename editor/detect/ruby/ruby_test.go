@@ -10,3 +10,5 @@ import (
 func TestProjects(t *testing.T) { detecttest.Run(t, ruby.Language) }
 
 func FuzzProjects(f *testing.F) { detecttest.Fuzz(f, ruby.Language) }
+
+func TestDevelopment(t *testing.T) { detecttest.RunDevelopment(t, ruby.Language) }
