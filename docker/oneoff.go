@@ -2,6 +2,7 @@ package docker
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -92,6 +93,10 @@ func (h *Handler) oneOffSetup(
 	}
 
 	folders := dataFolders(machine.HostConfig.Mounts, h.owner(machine.key.App))
+	if q.IsTest {
+		return testSetup(ctx, machine, q, setup, folders)
+	}
+
 	if len(folders) == 0 {
 		return setup, nil
 	}
@@ -104,6 +109,33 @@ func (h *Handler) oneOffSetup(
 	setup.ReadOnly = serverFolders(folders, results, q.IsServer)
 
 	return setup, nil
+}
+
+// testSetup completes the setup for the container of a test. Of the folders with data, those of the host become
+// read-only, and oneOffOptions replaces the others.
+func testSetup(
+	ctx context.Context, machine machineContainer, q target.OneOff, setup execwire.OneOffSetup, folders []string,
+) (execwire.OneOffSetup, error) {
+	for _, m := range machine.HostConfig.Mounts {
+		if m.Type == mount.TypeBind && slices.Contains(folders, m.Target) {
+			setup.ReadOnly = append(setup.ReadOnly, m.Target)
+		}
+	}
+
+	if q.Image == "" {
+		return setup, nil
+	}
+
+	previous, err := machine.engine.Config(ctx, machine.Image)
+	if err != nil {
+		return setup, err
+	}
+
+	next, err := machine.engine.Config(ctx, q.Image)
+	setup.OldImageEnv = previous.Env
+	setup.ImageEnv = next.Env
+
+	return setup, err
 }
 
 // exportContext returns the variables and the other settings of an instance, as its agent has resolved them.
@@ -170,6 +202,10 @@ func serverFolders(folders []string, results []dbscan.Result, isServer bool) (fo
 func oneOffOptions(machine machineContainer, q target.OneOff, readOnly []string) client.ContainerCreateOptions {
 	host := *machine.HostConfig
 	host.Mounts = oneOffMounts(host.Mounts, readOnly)
+	if q.IsTest {
+		host.Mounts = withEmptyVolumes(host.Mounts)
+	}
+
 	host.PortBindings = nil
 	host.PublishAllPorts = false
 	host.RestartPolicy = container.RestartPolicy{}
@@ -191,7 +227,7 @@ func oneOffOptions(machine machineContainer, q target.OneOff, readOnly []string)
 		Name:       machine.key.Name(maxNameLength-len(suffix)) + suffix,
 		HostConfig: &host,
 		Config: &container.Config{
-			Image:        machine.Image,
+			Image:        cmp.Or(q.Image, machine.Image),
 			Entrypoint:   helper,
 			Env:          []string{pid1.Variable + "=1"},
 			User:         machine.Config.User,
@@ -223,6 +259,17 @@ func oneOffMounts(mounts []mount.Mount, readOnly []string) (list []mount.Mount) 
 	}
 
 	return list
+}
+
+// withEmptyVolumes replaces each writable volume among the mounts by a new anonymous one.
+func withEmptyVolumes(mounts []mount.Mount) []mount.Mount {
+	for n, m := range mounts {
+		if m.Type == mount.TypeVolume && !m.ReadOnly {
+			mounts[n] = mount.Mount{Type: mount.TypeVolume, Target: m.Target}
+		}
+	}
+
+	return mounts
 }
 
 // runCopy creates and starts a one-off container, and copies its streams until it exits or ctx is canceled.

@@ -38,7 +38,7 @@ func runShell(ctx context.Context, f deployment.Handle, q api.ShellRequest, send
 	var exit int
 	var err error
 	if q.OneOff { // The exit code of the command is part of the output.
-		err = deployment.RunOneOff(ctx, f, q.Path, t, q.Command...)
+		err = deployment.RunOneOff(ctx, f, t, q)
 	} else {
 		exit, err = deployment.Shell(ctx, f, q.Path, t, q.Command...)
 	}

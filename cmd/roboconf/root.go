@@ -131,13 +131,15 @@ func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 
 	reach.AddEnvironmentFlag(s, slices.Concat(deployed, operating)...)
 
+	test := simulate.TestCommand(s, h)
 	ofFiles := []*cobra.Command{
 		authoring.CheckCommand(s, h), authoring.FmtCommand(s), authoring.InspectCommand(s), authoring.GraphCommand(s),
 		simulate.SimCommand(s, h), simulate.CalibrateCommand(s, h), operate.DoctorCommand(s, h),
-		simulate.TestCommand(s, h),
+		test,
 	}
 
 	h.AcceptSite(slices.Concat(deployed, ofFiles)...)
+	operate.AddProjectTests(test, s, h, up.Lab{Streams: s, Host: h})
 	h.PrependApplication(why, simulate.WhyNamesApplication)
 	h.PrependApplication(whatIf, simulate.BeginsWithApplication)
 	h.PrependApplication(status, operate.StatusBeginsWithApplication(status, h))

@@ -32,6 +32,9 @@ type OneOffSetup struct {
 	EntrypointLength int `json:"entrypointLength"`
 	// ReadOnly becomes Info.ReadOnly.
 	ReadOnly []string `json:"readOnly,omitempty"`
+	// If the container has another image than the service, the variables of ImageEnv replace those of OldImageEnv.
+	OldImageEnv []string `json:"oldImageEnv,omitempty"`
+	ImageEnv    []string `json:"imageEnv,omitempty"`
 }
 
 // OneOffOptions are the choices of the user for a one-off command.

@@ -82,7 +82,14 @@ type ShellRequest struct {
 	// OneOff runs the command in a temporary copy of the container of the instance. Input and output then carry the
 	// protocol of roboconf run.
 	OneOff bool `json:"oneOff,omitempty"`
+	// Test gives that container empty volumes, so that tests cannot change the data of the instance. Only a lab allows it.
+	Test bool `json:"test,omitempty"`
+	// Image replaces the image of the container of a test. It is the ID of an image in the engine of the lab.
+	Image string `json:"image,omitempty"`
 }
+
+// TestVersion is the first Version that supports ShellRequest.Test.
+const TestVersion = 13
 
 // OneOffVersion is the first Version that supports ShellRequest.OneOff.
 const OneOffVersion = 12

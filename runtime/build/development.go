@@ -1,6 +1,7 @@
 package build
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 	"slices"
@@ -84,9 +85,12 @@ func (p *project) needsKit(ctx context.Context, e Engine) bool {
 type TestImage struct {
 	// ID is "" if the component does not build its image.
 	ID string
-	// Command is the command of the tests, or of the job. It is empty for the command of the image.
+	// User and Dir are those with which the program would run in the image, or "" without an ID.
+	User, Dir string
+	// Command and TestDir are the values of image.KeyTestCommand and image.KeyTestWorkdir.
 	Command []string
-	// Variables are those of image.KeyTestEnv, as NAME=VALUE.
+	TestDir string
+	// Variables are those of image.KeyDevEnv and image.KeyTestEnv, as NAME=VALUE.
 	Variables []string
 }
 
@@ -130,21 +134,21 @@ func BuildTests(ctx context.Context, e Engine, q Request, components []string) (
 	for _, c := range p.componentsNamed(components) {
 		found := images[c.name]
 		found.ID = c.imageConfig.ID
+		found.User = cmp.Or(c.program.User, c.imageConfig.User, "0")
+		found.Dir = cmp.Or(c.program.Dir, c.imageWorkDir())
 		images[c.name] = found
 	}
 
 	return images, nil
 }
 
-// readTest reads the command and the variables of the tests. For a job without tests, it returns the job's command.
+// readTest reads the command, the folder and the variables of the tests.
 func (c *component) readTest() TestImage {
-	t := TestImage{Command: c.readCommand(image.KeyTestCommand)}
-	if t.Command == nil {
-		t.Command = c.command
-	}
-
-	for _, name := range c.keySuffixes(image.KeyTestEnv) {
-		t.Variables = append(t.Variables, name+"="+c.value(image.KeyTestEnv+name))
+	t := TestImage{Command: c.readCommand(image.KeyTestCommand), TestDir: c.value(image.KeyTestWorkdir)}
+	for _, prefix := range []string{image.KeyDevEnv, image.KeyTestEnv} {
+		for _, name := range c.keySuffixes(prefix) {
+			t.Variables = append(t.Variables, name+"="+c.value(prefix+name))
+		}
 	}
 
 	return t

@@ -18,8 +18,12 @@ var errNoOneOffs = i18n.Errorf("one-off containers only work with a container en
 // RunOneOff runs a command in a temporary copy of the container of an instance. The streams of t carry the protocol of
 // package execwire. It needs no manager, so the command outlasts a deployment that replaces the manager. If the
 // instance cannot have such a container, the error has the argument api.ArgUseExec.
-func RunOneOff(ctx context.Context, f Handle, path string, t platform.Terminal, command ...string) error {
-	err := runOneOff(ctx, f, path, t, command)
+func RunOneOff(ctx context.Context, f Handle, t platform.Terminal, request api.ShellRequest) error {
+	if request.Test && f.Environment != "" {
+		return api.ErrRefused.Errorf("the tests of a project only run in its lab")
+	}
+
+	err := runOneOff(ctx, f, t, request)
 	for _, reason := range []error{errNoOneOffs, target.ErrNoImage, target.ErrSecondServer, target.ErrOlderContainer} {
 		if errors.Is(err, reason) {
 			return api.ErrRefused.Errorf("%s", i18n.FromError(reason)).With(api.ArgUseExec, "true")
@@ -29,7 +33,7 @@ func RunOneOff(ctx context.Context, f Handle, path string, t platform.Terminal, 
 	return err
 }
 
-func runOneOff(ctx context.Context, f Handle, path string, t platform.Terminal, command []string) error {
+func runOneOff(ctx context.Context, f Handle, t platform.Terminal, request api.ShellRequest) error {
 	provider := f.openProvider(nil)
 	defer provider.Close()
 
@@ -38,17 +42,21 @@ func runOneOff(ctx context.Context, f Handle, path string, t platform.Terminal, 
 		return errNoOneOffs
 	}
 
-	q, err := f.describeOneOff(ctx, path)
+	q, err := f.describeOneOff(ctx, request.Path)
 	if err != nil {
 		return err
 	}
 
-	m, err := nearestMachine(ctx, f, provider, path)
+	m, err := nearestMachine(ctx, f, provider, request.Path)
 	if err != nil {
 		return err
 	}
 
-	q.Command = command
+	q.Command = request.Command
+	if request.Test {
+		q.IsTest = true
+		q.Image = request.Image
+	}
 
 	return runner.RunOneOff(ctx, m, t, q)
 }

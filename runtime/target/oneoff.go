@@ -13,6 +13,10 @@ type OneOff struct {
 	EntrypointLength int
 	// IsServer means that the service is a known database, cache or queue, whose data must not get a second writer.
 	IsServer bool
+	// IsTest means that the command must not change the data of the service, so its container gets empty volumes.
+	IsTest bool
+	// Image replaces the image of the service, unless it is "".
+	Image string
 }
 
 // These errors say why a service cannot run a one-off command.

@@ -56,6 +56,8 @@ func (h *helper) runOneOff(
 	}
 
 	instance := exported.execContext()
+	instance.Env = replaceImageEnv(instance.Env, setup.OldImageEnv, setup.ImageEnv)
+
 	if err := instance.CreateFiles(); err != nil {
 		return exitCannotRun, err
 	}
@@ -87,6 +89,19 @@ func (h *helper) runOneOff(
 	}
 
 	return h.runCommand(ctx, instance, options.Size, args)
+}
+
+// replaceImageEnv returns the variables of a service as they would be with another image. Those that its recipe has set
+// keep their values.
+func replaceImageEnv(env, previous, next []string) []string {
+	result := slices.Clone(next)
+	for _, variable := range env {
+		if !slices.Contains(previous, variable) {
+			result = withVariable(result, variable)
+		}
+	}
+
+	return result
 }
 
 // oneOffArguments returns the program and the arguments of a one-off command, by the rules of docker run: a command

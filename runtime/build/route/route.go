@@ -125,7 +125,7 @@ var (
 		`\.(github|vscode|idea)/.*)$`)
 	// installInputPattern matches the files besides manifests from which an installation generates code.
 	installInputPattern = regexp.MustCompile(`\.(prisma|patch|gyp)$`)
-	migrationPattern = regexp.MustCompile(`(?i)(^|/)(migrat(e|ions?)|alembic|db/changelog|drizzle)[./]`)
+	migrationPattern    = regexp.MustCompile(`(?i)(^|/)(migrat(e|ions?)|alembic|db/changelog|drizzle)[./]`)
 )
 
 // IsMigration reports whether a slash-separated path looks like the path of a database migration.

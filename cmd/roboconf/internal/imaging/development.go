@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"time"
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/sys/filelock"
@@ -25,15 +26,34 @@ func (b Build) chooseMode(root, source string) image.Mode {
 		return image.Production
 	}
 
-	lock, err := filelock.Open(developmentLock(root, source))
-	if errors.Is(err, filelock.ErrLocked) {
-		return image.Development
+	file := developmentLock(root, source)
+	if !isLocked(file) {
+		return image.Production
 	}
+
+	time.Sleep(lockTestTime) // Another build may have been testing the lock.
+	if !isLocked(file) {
+		return image.Production
+	}
+
+	return image.Development
+}
+
+// lockTestTime is far longer than isLocked holds a lock.
+const lockTestTime = 20 * time.Millisecond
+
+// isLocked reports whether a file exists and is locked.
+func isLocked(file string) bool {
+	if _, err := os.Stat(file); err != nil {
+		return false
+	}
+
+	lock, err := filelock.Open(file)
 	if err == nil {
 		_ = lock.Close() // It was only a test.
 	}
 
-	return image.Production
+	return errors.Is(err, filelock.ErrLocked)
 }
 
 // BuildTests builds the images in which the tests of some components run. It does not change the lab.

@@ -66,6 +66,9 @@ type oneOffRun struct {
 	deployed reach.Deployed
 	app      api.App
 	command  []string
+	// isTest and image are those of api.ShellRequest.
+	isTest bool
+	image  string
 
 	// findService sets the remaining fields.
 	status   api.Status
@@ -186,7 +189,7 @@ func (r *oneOffRun) runSession(ctx context.Context, options execwire.OneOffOptio
 			return err
 		}
 
-		q := api.ShellRequest{Path: r.instance.Path, Command: r.command, OneOff: true}
+		q := api.ShellRequest{Path: r.instance.Path, Command: r.command, OneOff: true, Test: r.isTest, Image: r.image}
 		_, err = r.deployed.Shell(connected, q, client.Streams{In: in, Out: out, Err: errOut})
 
 		return err

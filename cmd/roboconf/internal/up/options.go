@@ -72,7 +72,7 @@ type outputOptions struct {
 // labOptions are the flags that only roboconf up has.
 type labOptions struct {
 	watch, keep        bool
-	production bool // --watch keeps the production build
+	production         bool // --watch keeps the production build
 	scenario, broker   string
 	reports, reportsTo string
 	heartbeat, grace   time.Duration
