@@ -38,6 +38,8 @@ func (c *component) addPublicArgs() {
 			// Only the running program can know the value.
 		case takesAll || slices.Contains(declared, name):
 			c.build.Args[name] = value
+		case c.hasOtherBuild():
+			// A development server reads the variable when it runs.
 		default:
 			c.notes = append(c.notes, template.WarningMark+fmt.Sprintf(
 				"the build does not get %s; add this line before the step that builds the pages: ARG %s  %s",

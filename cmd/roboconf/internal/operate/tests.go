@@ -52,7 +52,6 @@ func AddProjectTests(cmd *cobra.Command, s cli.Streams, h *reach.Host, lab Lab) 
 	t := &projectTests{streams: s, host: h, lab: lab}
 
 	cmd.Use += " | --lab [SERVICE...] [-- ARG...]"
-	cmd.Short = "Test the model in simulation, or your code in the lab"
 	cmd.Long += "\n\n" + projectTestsHelp
 	cmd.Example += "\n  roboconf test --lab\n  roboconf test api -- -k login"
 	cmd.ValidArgsFunction = names.Complete(h)

@@ -57,7 +57,7 @@ func TestCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	o := testOptions{}
 	cmd := &cobra.Command{
 		Use:   "test [--time D] [--stories N] [--junit FILE] [--json] [DIR]",
-		Short: "Test scenarios, rules and schedules in simulation",
+		Short: "Test the model in simulation, or your code in the lab",
 		Long: "Runs the scenarios in scenarios/*.story, then generates more of them from loads, faults, schedules " +
 			"and updates. Everything is simulated, using all CPU cores, so no servers or containers are needed.\n\n" +
 			"It looks for damage: flapping, unlimited growth, broken invariants, data loss and failure to recover. " +
