@@ -58,8 +58,8 @@ func instancesByPath(st api.Status, name string) []api.Instance {
 			found = append(found, innermostInstances(st, i)...)
 		}
 
-		if len(found) > 0 {
-			return found
+		if len(found) > 0 { // A service named server ranks before /postgresql/server.
+			return filterOrAll(found, func(i api.Instance) bool { return strings.EqualFold(i.ServiceName, name) })
 		}
 	}
 
