@@ -51,7 +51,7 @@ type projectTests struct {
 func AddProjectTests(cmd *cobra.Command, s cli.Streams, h *reach.Host, lab Lab) {
 	t := &projectTests{streams: s, host: h, lab: lab}
 
-	cmd.Use += " | --lab [SERVICE...] [-- ARG...]"
+	cmd.Use += " | --lab [SERVICE...] [-- ARGUMENT...]"
 	cmd.Long += "\n\n" + projectTestsHelp
 	cmd.Example += "\n  roboconf test --lab\n  roboconf test api -- -k login"
 	cmd.ValidArgsFunction = names.Complete(h)

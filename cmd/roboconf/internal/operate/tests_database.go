@@ -100,9 +100,10 @@ func (db database) creationScript() string {
 
 	switch db.engine {
 	case postgres:
-		return "PGPASSWORD=" + shellword.Join(password) + " " + shellword.Join("psql", "-X", "-q", "-w",
-			"-v", "ON_ERROR_STOP=1", "-h", address.Hostname(), "-p", cmp.Or(address.Port(), "5432"), "-U", user,
-			"-d", db.name, "-c", `DROP DATABASE IF EXISTS "`+name+`"`, "-c", `CREATE DATABASE "`+name+`"`)
+		return "export PGOPTIONS=--client-min-messages=error PGPASSWORD=" + shellword.Join(password) + "\n" +
+			shellword.Join("psql", "-X", "-q", "-w",
+				"-v", "ON_ERROR_STOP=1", "-h", address.Hostname(), "-p", cmp.Or(address.Port(), "5432"), "-U", user,
+				"-d", db.name, "-c", `DROP DATABASE IF EXISTS "`+name+`"`, "-c", `CREATE DATABASE "`+name+`"`)
 	case mysql:
 		return "MYSQL_PWD=" + shellword.Join(password) + ` "$(command -v mariadb || echo mysql)" ` +
 			shellword.Join("--no-defaults", "-h", address.Hostname(), "-P", cmp.Or(address.Port(), "3306"), "-u", user,
