@@ -51,8 +51,8 @@ func (c *conversion) secretForm(name string) (form string) {
 	return form
 }
 
-// noteMissingVariables reports the variables of a program that have no value in the lab, and the public variables that
-// its own Dockerfile does not declare. base is the template of its services.
+// noteMissingVariables reports the variables of a program that have no value in the lab. base is the template of its
+// services.
 func (c *conversion) noteMissingVariables(p *program, base types.ServiceConfig) {
 	first := len(c.app.Notes)
 
@@ -68,11 +68,7 @@ func (c *conversion) noteMissingVariables(p *program, base types.ServiceConfig) 
 		}
 	}
 
-	for n := first; n < len(c.app.Notes); n++ {
-		c.markNotesLocal(n)
-	}
-
-	c.noteUndeclaredArguments(p)
+	c.markNotesLocal(first)
 }
 
 func (c *conversion) noteMissingVariable(at Position, v detect.Variable) {
@@ -88,41 +84,59 @@ func (c *conversion) noteMissingVariable(at Position, v detect.Variable) {
 	}
 }
 
-// noteUndeclaredArguments reports the public variables that the code reads and that the project's own Dockerfile keeps
-// from its build.
-func (c *conversion) noteUndeclaredArguments(p *program) {
-	if p.isGenerated() || p.Project.EarlierModel || len(p.Public) == 0 {
-		return
-	}
+// dockerfileVariables describes the variables in a project's own Dockerfile.
+type dockerfileVariables struct {
+	// declared lists the names in ARG and ENV, and preset those among them that get a fixed value.
+	declared, preset []string
+	// buildLine is the line of the first step that builds pages, or 0.
+	buildLine int
+}
 
-	text, _ := readText(p.Dockerfile)           // the conversion has read it
+func readDockerfileVariables(text string) (v dockerfileVariables) {
 	instructions, _ := dockersyntax.Parse(text) // the builder reports mistakes
-
-	var declared []string
-	buildLine := 0
 	for _, i := range instructions {
-		if i.Keyword == "RUN" && buildLine == 0 && buildsPages.MatchString(strings.Join(i.Args, " ")) {
-			buildLine = i.Line
+		if i.Keyword == "RUN" && v.buildLine == 0 && buildsPages.MatchString(strings.Join(i.Args, " ")) {
+			v.buildLine = i.Line
+		}
+
+		if i.Keyword != "ARG" && i.Keyword != "ENV" {
+			continue
 		}
 
 		for _, item := range i.Args {
-			if name, _, _ := strings.Cut(item, "="); i.Keyword == "ARG" || i.Keyword == "ENV" {
-				declared = append(declared, name)
+			name, value, _ := strings.Cut(item, "=")
+			v.declared = append(v.declared, name)
+			if value != "" && !strings.Contains(value, "$") {
+				v.preset = append(v.preset, name)
 			}
 		}
 	}
 
-	production := p.Project.Code(".env.production") // bundlers read that file themselves
+	return v
+}
+
+// completeOwnVariables gives a program with its own Dockerfile its secrets and defaults. It reports the public variables
+// that the code reads, and that the Dockerfile keeps from its build.
+func (c *conversion) completeOwnVariables(p *program) {
+	// An application that the program is added to has already decided which processes share secrets.
+	if p.isGenerated() || p.Project.EarlierModel || c.source.Shared {
+		return
+	}
+
+	text, _ := readText(p.Dockerfile) // the conversion has read it
+	own := readDockerfileVariables(text)
+	p.CompleteOwnVariables(p.Project, own.preset)
 
 	var lacking []string
 	for _, v := range p.Public {
-		if !slices.Contains(declared, v.Name) && !strings.Contains(production, v.Name+"=") {
+		isInProduction := strings.Contains(p.Project.Code(".env.production"), v.Name+"=") // bundlers read that file
+		if !slices.Contains(own.declared, v.Name) && !isInProduction {
 			lacking = append(lacking, v.Name)
 		}
 	}
 
-	if buildLine > 0 && len(lacking) > 0 && !strings.Contains(text, image.PublicComment) {
-		c.noteAt(Position{p.dockerfile, buildLine}, "", ToDo, "",
+	if own.buildLine > 0 && len(lacking) > 0 && !strings.Contains(text, image.PublicComment) {
+		c.noteAt(Position{p.dockerfile, own.buildLine}, "", ToDo, "",
 			"this step does not get the variables that the pages read; add this line before it: ARG %s",
 			strings.Join(lacking, " "))
 	}

@@ -120,6 +120,7 @@ func (c *conversion) addProgram(p *program) error {
 	base.Build = &types.BuildConfig{Context: p.dir, Dockerfile: escapeDollars(relativePath(p.dir, file))}
 	base.Environment = types.MappingWithEquals{}
 	base.DependsOn = types.DependsOnConfig{}
+	c.completeOwnVariables(p)
 	c.setProgramVariables(p, &base)
 
 	if err := c.bindServices(p, &base); err != nil {

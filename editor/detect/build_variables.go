@@ -45,11 +45,20 @@ func (d *Description) setsInImage(name string) bool {
 	return d.hasLine(func(line string) bool { return strings.HasPrefix(line, "ENV ") && strings.Contains(line, " "+name+"=") })
 }
 
+// CompleteOwnVariables gives a program with its own Dockerfile its secrets and the defaults of its sample, and fills in
+// Public and Missing. preset lists the variables to which that Dockerfile gives a value.
+func (d *Description) CompleteOwnVariables(p *Project, preset []string) {
+	if len(p.Files) > 0 {
+		p.completeVariables(d, preset...)
+	}
+}
+
 // completeVariables gives a value to each variable that the code reads and for which one can be made up, and lists the
 // others. It must be called when the services and the other defaults are known.
-func (p *Project) completeVariables(d *Description) {
+func (p *Project) completeVariables(d *Description, preset ...string) {
 	reads := p.variableReads(d)
 	d.Public = slices.DeleteFunc(slices.Clone(reads), func(v Variable) bool { return !image.IsPublic(v.Name) })
+	reads = slices.DeleteFunc(reads, func(v Variable) bool { return slices.Contains(preset, v.Name) })
 	runsCode := d.hasLine(func(line string) bool { return line == image.PublicComment })
 
 	if p.EarlierModel {
