@@ -134,7 +134,7 @@ func (p *program) describeForImage() (*compose.Program, error) {
 		}
 	}
 
-	return &compose.Program{Description: &own, Project: p.project, Dockerfile: p.dockerfile}, nil
+	return &compose.Program{Description: &own, Project: p.project, Dockerfile: p.dockerfile, HasAllVariables: true}, nil
 }
 
 // serviceVariables returns, for each built-in service, the environment variables from which the program reads its

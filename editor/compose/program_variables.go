@@ -118,8 +118,7 @@ func readDockerfileVariables(text string) (v dockerfileVariables) {
 // completeOwnVariables gives a program with its own Dockerfile its secrets and defaults. It reports the public variables
 // that the code reads, and that the Dockerfile keeps from its build.
 func (c *conversion) completeOwnVariables(p *program) {
-	// An application that the program is added to has already decided which processes share secrets.
-	if p.isGenerated() || p.Project.EarlierModel || c.source.Shared {
+	if p.isGenerated() || p.Project.EarlierModel || p.HasAllVariables {
 		return
 	}
 

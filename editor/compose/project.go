@@ -26,6 +26,8 @@ type Program struct {
 	// Dockerfile is the absolute path of the project's own Dockerfile, or "" to generate one. If it is set, only the
 	// services of the description are used.
 	Dockerfile string
+	// HasAllVariables is set if the conversion must add no secret and no default to the description.
+	HasAllVariables bool
 }
 
 // GeneratedFile is the name of a generated Dockerfile in the model. The name of a part or of a job follows after a dot.
