@@ -1,10 +1,9 @@
-//go:build e2e
+//go:build e2e && soak
 
 package projects
 
 import (
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -41,16 +40,6 @@ func TestWorkingDay(t *testing.T) {
 	d.returnToProduction()
 }
 
-// dayFiles returns a folder of the fixture.
-func dayFiles(t testing.TB, dir string) fs.FS {
-	files, err := fs.Sub(os.DirFS(filepath.Join("testdata", "day")), dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	return files
-}
-
 func (d *workingDay) begin() {
 	d.watch = d.startWatch()
 	d.tab = openTab(d.t, d.labURL())
@@ -75,7 +64,7 @@ func (d *workingDay) editAPI() {
 	d.watch.after(func() { d.replace("server/src/index.ts", `"one"`, `"two"`) },
 		`^saved server/src/index\.ts: left to the auto-reloader of server$`)
 
-	d.awaitPage("/api/version", "two")
+	d.awaitText("/api/version", "two")
 	d.expect(d.container("server"), before)
 	d.tab.until(`document.querySelector("input").value === "half a note"`)
 	d.commit("a title")
@@ -87,12 +76,12 @@ func (d *workingDay) addDependencyAndMigration() {
 	d.watch.after(func() { d.replace("server/package.json", `"express"`, `"ms": "2.1.3", "express"`) },
 		`^saved server/package\.json: released`)
 	d.replace("server/src/index.ts", `(?s)^(.*)"two"`, "import ms from \"ms\";\n${1}ms(60000)")
-	d.awaitPage("/api/version", "1m")
+	d.awaitText("/api/version", "1m")
 
 	d.watch.after(func() {
 		d.write("server/migrations/1700000000002_done.sql", "ALTER TABLE notes ADD done boolean DEFAULT false;\n")
 	}, `^saved server/migrations/.*: ran server-release`)
-	d.awaitPage("/api/notes", `[{"id":1,"text":"milk","done":false}]`)
+	d.awaitText("/api/notes", `[{"id":1,"text":"milk","done":false}]`)
 	d.commit("done")
 }
 
@@ -110,11 +99,11 @@ func (d *workingDay) runTests() {
 
 func (d *workingDay) changeBranch() {
 	d.watch.after(func() { d.run("git", "switch", "--quiet", "-") }, `^saved .*: released`)
-	d.awaitPage("/api/version", "two")
+	d.awaitText("/api/version", "two")
 	d.expect(d.get("/api/notes"), "milk")
 
 	d.watch.after(func() { d.run("git", "merge", "--quiet", "done") }, `^saved .*: released`)
-	d.awaitPage("/api/version", "1m")
+	d.awaitText("/api/version", "1m")
 }
 
 // deploy checks that a server gets the production build, although the lab is in development mode.
@@ -136,10 +125,8 @@ func (d *workingDay) returnToProduction() {
 	d.expect(d.run("roboconf", "test", "client"), "Tests passed: client")
 }
 
-func (p *project) labURL() string { return fmt.Sprintf("http://127.0.0.1:%d/", p.port) }
-
-// awaitPage waits until a page of the lab has a text.
-func (p *project) awaitPage(path, want string) {
+// awaitText waits until a page of the lab has a text.
+func (p *project) awaitText(path, want string) {
 	p.t.Helper()
 	wait.Until(p.t, path+" is "+want, func() error {
 		text, err := p.request(path)

@@ -6,7 +6,10 @@ import (
 	"bufio"
 	"context"
 	"fmt"
+	"io/fs"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
@@ -19,6 +22,18 @@ import (
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/testing/wait"
 )
+
+// dayFiles returns a folder of the application in testdata/day.
+func dayFiles(t testing.TB, dir string) fs.FS {
+	files, err := fs.Sub(os.DirFS(filepath.Join("testdata", "day")), dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	return files
+}
+
+func (p *project) labURL() string { return fmt.Sprintf("http://127.0.0.1:%d/", p.port) }
 
 // watchingLab is a command that watches the files of a project, until stop or the end of the test interrupts it.
 type watchingLab struct {
