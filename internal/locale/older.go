@@ -46,11 +46,9 @@ var storedFormats = []i18n.Text{
 	"the image of %s takes files that git ignores: %s  .dockerignore keeps them out",
 	"%s, and %d more",
 	"the volume %s keeps the uploads in %s",
-	"! the build does not get %s, because it is a secret and every visitor could read it; " +
-		"if it is public, set it again without --secret",
+	"! the build does not get the secret %s; if every visitor may read it, set it without --secret",
 	"! the build does not get %s; add this line before the step that builds the pages: ARG %s  %s",
-	"! the build does not get %s, because its file also has secrets; " +
-		"move the public variables to a file of their own, such as .env.production  %s",
+	"! the build does not get %s, because its file has secrets; move it to a file without any  %s",
 	"! %s runs the first version of %s, because the volume at %s hides its changes; %s",
 	"keep only the files with data, as with: roboconf init --keep FILE  %s",
 	"! each start of %s runs %s, which seems to delete data",

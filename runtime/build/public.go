@@ -32,8 +32,7 @@ func (c *component) addPublicArgs() {
 			// The recipe has a line for it.
 		case model.HasSecretRef(value) || strings.Contains(value, model.EnvInterpolated):
 			c.notes = append(c.notes, template.WarningMark+fmt.Sprintf(
-				"the build does not get %s, because it is a secret and every visitor could read it; "+
-					"if it is public, set it again without --secret", name))
+				"the build does not get the secret %s; if every visitor may read it, set it without --secret", name))
 		case c.isFilledInByAgent(name):
 			// Only the running program can know the value.
 		case takesAll || slices.Contains(declared, name):
@@ -74,8 +73,7 @@ func (c *component) noteLostPublicVariables(file string) {
 	for _, m := range image.PublicAssignment.FindAllStringSubmatch(text, -1) {
 		if _, isPassed := c.build.Args[m[1]]; !isPassed {
 			c.notes = append(c.notes, template.WarningMark+fmt.Sprintf(
-				"the build does not get %s, because its file also has secrets; "+
-					"move the public variables to a file of their own, such as .env.production  %s",
+				"the build does not get %s, because its file has secrets; move it to a file without any  %s",
 				m[1], c.displayPath(file)))
 		}
 	}

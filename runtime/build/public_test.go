@@ -53,7 +53,7 @@ func TestPublicVariablesReachTheBuild(t *testing.T) {
 
 	notes := strings.Join(f.lock().Notes, "\n")
 	same(t, "an environment", f.lastBuild().Args, texts{"VITE_PART": "prod", "VITE_DEFAULT": "default"})
-	same(t, "a warning of the secret", strings.Contains(notes, "does not get VITE_KEY, because it is a secret"), true)
+	same(t, "a warning of the secret", strings.Contains(notes, "does not get the secret VITE_KEY"), true)
 }
 
 func TestAnOwnDockerfileGetsThePublicVariablesThatItDeclares(t *testing.T) {
@@ -70,4 +70,13 @@ func TestPublicVariablesNeedTheirKey(t *testing.T) {
 
 	f.lock()
 	same(t, "arguments", f.lastBuild().Args, texts{})
+}
+
+func TestThePlanNamesThePublicVariablesOfAWithheldFile(t *testing.T) {
+	f := newFixture(t, texts{"web": "build = ."}, texts{".env.production": privateDotenv + "VITE_A=a\n"})
+	f.Environment = "prod"
+
+	if notes := strings.Join(f.lock().Notes, "\n"); !strings.Contains(notes, "VITE_A, because its file has secrets") {
+		t.Errorf("the notes are:\n%s", notes)
+	}
 }
