@@ -26,7 +26,7 @@ func TestWorkingDay(t *testing.T) {
 	d.must(os.RemoveAll(filepath.Join(d.dir, "packages")))
 	d.must(os.Remove(filepath.Join(d.dir, ".gitignore")))
 	d.must(os.Remove(filepath.Join(d.dir, ".env.local")))
-	d.must(os.CopyFS(d.dir, dayFiles(t, ".")))
+	d.must(os.CopyFS(d.dir, os.DirFS(filepath.Join("testdata", "day"))))
 	d.generate()
 	d.commit("the application")
 

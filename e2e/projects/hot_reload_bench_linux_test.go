@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -19,17 +20,30 @@ import (
 // benchmark fails if a page loses its state.
 func BenchmarkHotReload(b *testing.B) {
 	e2e.Node.Require(b)
+	e2e.Git.Require(b)
 
-	byHand := newFrontEnd(b, "hand")
+	for _, f := range []frontEnd{
+		{name: "react", dir: "react", file: "src/App.jsx"},
+		{name: "plain", dir: "day/client", file: "src/title.js"}, // Vite has nothing to compile.
+	} {
+		b.Run(f.name, f.compare)
+	}
+}
+
+// frontEnd is a folder of testdata, with the file that has the title of its page.
+type frontEnd struct{ name, dir, file string }
+
+func (f frontEnd) compare(b *testing.B) {
+	byHand := f.newProject(b, "hand")
 	byHand.run("npm", "install", "--no-audit", "--no-fund")
 	byHand.startWatcher(byHand.command("node_modules/.bin/vite", "--host", "127.0.0.1",
 		"--port", strconv.Itoa(byHand.port)), "ready in")
 
-	inLab := newFrontEnd(b, "lab")
+	inLab := f.newProject(b, "lab")
 	inLab.generate()
 	inLab.startWatch()
 
-	sides := []*reloadedPage{openReloadedPage(byHand), openReloadedPage(inLab)}
+	sides := []*reloadedPage{f.open(byHand), f.open(inLab)}
 	for _, side := range sides {
 		side.save() // The first save fills caches.
 		side.times = nil
@@ -51,14 +65,15 @@ func BenchmarkHotReload(b *testing.B) {
 	b.ReportMetric(sides[1].median()/sides[0].median(), "x-hand")
 }
 
-// newFrontEnd returns a repository with the front end of the working day, without its API.
-func newFrontEnd(b *testing.B, name string) *project {
-	e2e.Git.Require(b)
-
+// newProject returns a repository with the front end, and without a proxy to an API.
+func (f frontEnd) newProject(b *testing.B, name string) *project {
 	p := newEmptyProject(b, name)
-	p.must(os.CopyFS(p.dir, dayFiles(b, "client")))
-	p.must(os.Remove(filepath.Join(p.dir, "vite.config.js")))
+	p.must(os.CopyFS(p.dir, os.DirFS(filepath.Join("testdata", f.dir))))
 	p.run("git", "init", "--quiet")
+
+	if strings.Contains(p.read("vite.config.js"), "proxy") {
+		p.write("vite.config.js", "export default {};\n")
+	}
 
 	return p
 }
@@ -66,13 +81,14 @@ func newFrontEnd(b *testing.B, name string) *project {
 // reloadedPage is a page whose title is saved again and again.
 type reloadedPage struct {
 	*project
-	tab   *tab
-	saves int
-	times []float64 // in milliseconds
+	tab          *tab
+	file, source string
+	saves        int
+	times        []float64 // in milliseconds
 }
 
-func openReloadedPage(p *project) *reloadedPage {
-	page := &reloadedPage{project: p, tab: openTab(p.t, p.labURL())}
+func (f frontEnd) open(p *project) *reloadedPage {
+	page := &reloadedPage{project: p, tab: openTab(p.t, p.labURL()), file: f.file, source: p.read(f.file)}
 	page.tab.until(`document.querySelector("h1")?.textContent === "Notes"`)
 	page.tab.do(`document.querySelector("input").value = "half a note"`)
 
@@ -83,7 +99,8 @@ func openReloadedPage(p *project) *reloadedPage {
 // ignores a change that follows the previous one too closely.
 const observeTitle = `await new Promise((done) => setTimeout(done, 300));
 	window.changed = new Promise((done) => {
-		new MutationObserver(() => done(Date.now() + 0.5)).observe(document.querySelector("h1"), { childList: true });
+		new MutationObserver(() => done(Date.now() + 0.5))
+			.observe(document.querySelector("h1"), { childList: true, characterData: true, subtree: true });
 	})`
 
 // save changes the title, and records when the page shows it. The browser reads the same clock, in whole milliseconds.
@@ -91,8 +108,9 @@ func (page *reloadedPage) save() {
 	page.saves++
 	page.tab.do(observeTitle)
 
+	text := strings.Replace(page.source, `"Notes"`, fmt.Sprintf(`"Notes %d"`, page.saves), 1)
 	saved := time.Now()
-	page.write("src/title.js", fmt.Sprintf("export const title = \"Notes %d\";\n", page.saves))
+	page.write(page.file, text)
 
 	shown, err := evaluate[float64](page.tab, "window.changed")
 	page.must(err)

@@ -6,10 +6,7 @@ import (
 	"bufio"
 	"context"
 	"fmt"
-	"io/fs"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
@@ -22,16 +19,6 @@ import (
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/testing/wait"
 )
-
-// dayFiles returns a folder of the application in testdata/day.
-func dayFiles(t testing.TB, dir string) fs.FS {
-	files, err := fs.Sub(os.DirFS(filepath.Join("testdata", "day")), dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	return files
-}
 
 func (p *project) labURL() string { return fmt.Sprintf("http://127.0.0.1:%d/", p.port) }
 
