@@ -35,11 +35,17 @@ func (c *component) hasDevelopmentServer() bool {
 	return c.hasKey(image.KeyDevCommand) || runsReloader
 }
 
+// hasSameStage reports whether two components build the same stage of one Dockerfile from the same folder.
+func (c *component) hasSameStage(other *component) bool {
+	a, b := c.build, other.build
+	return a != nil && b != nil && a.Context == b.Context && a.Dockerfile == b.Dockerfile && a.Target == b.Target
+}
+
 // addDevelopmentToRoute makes a route copy source files without a build, if the component shares its image with a
 // development server. Such an image is meant to run the source itself.
 func (c *component) addDevelopmentToRoute(r *route.Route) {
 	for _, other := range c.sortedComponents() {
-		if other.hasDevelopmentServer() && other.spec.SameImage(c.spec) {
+		if other.hasDevelopmentServer() && other.hasSameStage(c) {
 			r.RunsSource = true
 		}
 	}
