@@ -104,3 +104,15 @@ func TestOneOffContainerCannotWriteTheDataOfAServer(t *testing.T) {
 		}
 	}
 }
+
+func TestTestsGetNoWritableVolumeOfTheLab(t *testing.T) {
+	got := withEmptyVolumes([]mount.Mount{
+		{Type: mount.TypeVolume, Source: "uploads", Target: "/uploads", VolumeOptions: &mount.VolumeOptions{NoCopy: true}},
+		{Type: mount.TypeVolume, Source: "models", Target: "/models", ReadOnly: true},
+		{Type: mount.TypeBind, Source: "/src/shop", Target: "/app"},
+	})
+
+	if got[0].Source != "" || got[0].VolumeOptions != nil || got[1].Source != "models" || got[2].Source != "/src/shop" {
+		t.Errorf("the mounts are %+v", got)
+	}
+}

@@ -19,7 +19,7 @@ var privateTagPattern = regexp.MustCompile(`^(.+):(.+)-([0-9a-f]{6})-([0-9a-f]{1
 func OwnTags(q Request, application string, tags []string) (own []string) {
 	environments := []string{slug(cmp.Or(q.Environment, "lab"))}
 	if q.Environment == "" {
-		environments = append(environments, slug(labCompilerEnvironment))
+		environments = append(environments, slug(labCompilerEnvironment), slug(labTestEnvironment))
 	}
 
 	isOurs := map[string]bool{} // by shared tag

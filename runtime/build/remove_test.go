@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
@@ -34,7 +35,11 @@ func TestOwnTagsSpareOtherProjectsAndEnvironments(t *testing.T) {
 	build(request("shop", "/src/shop", "lab-2"), alone)
 	build(request("shop2", "/src/shop", ""), alone)
 
-	want := []string{privateAlone, privateInBoth, sharedAlone}
+	tests := lab
+	tests.Mode = image.Test
+	sharedOfTests, privateOfTests := build(tests, alone)
+
+	want := []string{privateAlone, privateInBoth, privateOfTests, sharedAlone, sharedOfTests}
 	if got := OwnTags(lab, "shop", all); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
