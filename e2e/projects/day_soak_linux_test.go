@@ -60,12 +60,12 @@ func (d *workingDay) editPage() {
 }
 
 func (d *workingDay) editAPI() {
-	before := d.container("server")
+	before := d.containers()
 	d.watch.after(func() { d.replace("server/src/index.ts", `"one"`, `"two"`) },
 		`^saved server/src/index\.ts: left to the auto-reloader of server$`)
 
 	d.awaitText("/api/version", "two")
-	d.expect(d.container("server"), before)
+	d.expect(d.containers(), "^"+before+"$")
 	d.tab.until(`document.querySelector("input").value === "half a note"`)
 	d.commit("a title")
 }
@@ -123,6 +123,11 @@ func (d *workingDay) returnToProduction() {
 	d.expect(d.get("/api/notes"), "milk")
 	d.expectExit(1, "", "exec", "server", "test", "-e", "node_modules/.bin/tsx")
 	d.expect(d.run("roboconf", "test", "client"), "Tests passed: client")
+}
+
+// containers returns the IDs of the containers of the lab.
+func (d *workingDay) containers() string {
+	return d.run("docker", "ps", "--quiet", "--filter", "name=^"+filepath.Base(d.dir)+"-")
 }
 
 // awaitText waits until a page of the lab has a text.

@@ -45,7 +45,7 @@ func newSource(t testing.TB, name string, files map[string]string) *project {
 // generate runs init, and publishes the program at a free port.
 func (p *project) generate(flags ...string) string {
 	out := p.run("roboconf", append([]string{"init"}, flags...)...)
-	p.balanced = strings.Contains(out, "haproxy, a load balancer for updates")
+	p.balanced = strings.Contains(out, ", a load balancer ")
 	if p.balanced {
 		p.replace("roboconf/instances/main.instances", `ports: [\d-]+:`, fmt.Sprintf("ports: %d:", p.port))
 	} else {
