@@ -64,10 +64,10 @@ backend_words() {
 	done
 }
 
-# backend_paths ARRAY is backend_words for the variable paths. Each word is PREFIX or PREFIX=REPLACEMENT.
+# backend_paths ARRAY is backend_words for the variable paths. Each word is PREFIX, PREFIX=REPLACEMENT or none.
 backend_paths() {
 	local prefix='(/[A-Za-z0-9_.~@+-]+)+/?'
-	backend_words "$1" paths "/|$prefix(=(/|$prefix))?" '/api or /api=/'
+	backend_words "$1" paths "none|/|$prefix(=(/|$prefix))?" '/api or /api=/'
 }
 
 # print_proxies prints the proxies whose X-Forwarded headers a balancer keeps, one on each line: those of its variable

@@ -41,6 +41,7 @@ add_backend() {
 		fi
 
 		for item in "${items[@]:-/}"; do
+			if [[ $item == none ]]; then continue; fi
 			prefix=${item%%=*}
 			if [[ $prefix != / ]]; then prefix=${prefix%/}; fi
 			if [[ $item == *=* ]]; then replacements["$host $prefix"]=${item#*=}; fi
