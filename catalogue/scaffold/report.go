@@ -68,6 +68,7 @@ func Summary(app *compose.Application) []i18n.Text {
 	}
 
 	lines = append(lines, supportLines(app)...)
+	lines = append(lines, routeLines(app)...)
 	if len(app.Data) > 0 {
 		lines = append(lines, i18n.Textf("Kept in volumes: %s", strings.Join(app.Data, ", ")))
 	}
@@ -136,7 +137,9 @@ func truncateCommand(command string) string {
 // supportLines returns the lines that list the load balancer and the servers of the program, with the reason and the
 // variables for each server.
 func supportLines(app *compose.Application) (lines []i18n.Text) {
-	if app.StopsFirst {
+	if len(app.Routes) > 0 {
+		lines = append(lines, i18n.Textf("  %s, a load balancer that gives all parts one address", app.Balancer))
+	} else if app.StopsFirst {
 		lines = append(lines, i18n.Textf(
 			"  %s, a load balancer; it answers 503 during an update, because the program has volumes", app.Balancer))
 	} else if app.Balancer != compose.NoBalancer {

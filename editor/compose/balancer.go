@@ -145,7 +145,7 @@ func mayHoldDatabase(v types.ServiceVolumeConfig) bool {
 
 // publishPorts sets the recipe key through which clients reach a service.
 func (c *conversion) publishPorts(s *service) {
-	s.isBackend = c.app.Balanced == s.Name
+	s.isBackend = c.app.Balanced == s.Name || s.isRouted()
 	if s.isBackend {
 		s.setKey(image.KeyWeb, strconv.Itoa(s.port))
 	} else {
@@ -168,20 +168,26 @@ instance of %s {
 }
 `
 
-// balancerDefinitions returns the graph and instance definitions of the balancer in front of a service.
-func (c *conversion) balancerDefinitions(web *service) (graph, instances string) {
-	isTaken := func(name string) bool {
+// balancerName is the usual name of the balancer's machine, and so its host name.
+const balancerName = "balancer"
+
+// freeModelName returns a name that no component, machine or instance of a service has.
+func (c *conversion) freeModelName(usual string) string {
+	return model.FreeName(usual, func(name string) bool {
 		return slices.ContainsFunc(c.services, func(s *service) bool {
 			return name == s.instance || name == s.machine || name == s.component
 		})
-	}
+	})
+}
 
+// balancerDefinitions returns the graph and instance definitions of the balancer in front of a service.
+func (c *conversion) balancerDefinitions(web *service) (graph, instances string) {
 	port := web.Ports[0]
 	port.Target = balancerPort
 
-	machine := model.FreeName("BalancerMachine", isTaken)
+	machine := c.freeModelName("BalancerMachine")
 	component := balancerComponents[c.app.Balancer]
 	return fmt.Sprintf(machineText, machine, machineComponent, component),
-		fmt.Sprintf(balancerInstance, machine, model.FreeName("balancer", isTaken),
+		fmt.Sprintf(balancerInstance, machine, c.freeModelName(balancerName),
 			formatShortPort(port), component, c.app.Balancer)
 }

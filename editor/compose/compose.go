@@ -133,6 +133,8 @@ type Application struct {
 	// Balancer is the package that must be added for the service Balanced.
 	Balancer Balancer
 	Balanced string
+	// Routes lists the services behind the balancer, if there are several. Balanced is then the one at its address.
+	Routes []Route
 	// BalancerSuits names a service that probably speaks HTTP, and that ProposeBalancer has left without a balancer.
 	BalancerSuits string
 	// Sources lists the files that were read, under the names that notes use.
@@ -286,6 +288,7 @@ func newConversion(r *reader, project *types.Project, name string) *conversion {
 func (c *conversion) run() (*Application, error) {
 	c.nameServices()
 	c.countReplicas()
+	c.relayParts()
 
 	for _, s := range c.services {
 		c.readDependencies(s)

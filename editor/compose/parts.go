@@ -46,6 +46,8 @@ func (c *conversion) addPrograms(described []*Program) error {
 		})
 	}
 
+	c.findRoutes()
+
 	for _, p := range c.programs {
 		if err := c.addProgram(p); err != nil {
 			return err
@@ -58,6 +60,10 @@ func (c *conversion) addPrograms(described []*Program) error {
 	}
 
 	c.waitForAllJobs()
+
+	if c.balanceParts() {
+		return nil
+	}
 
 	for _, p := range slices.Backward(c.programs) { // front ends come last
 		if p.web != "" {

@@ -13,6 +13,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/editor/detect/routes"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/packages"
@@ -55,6 +56,8 @@ type program struct {
 	isLive          bool
 	// schema is the job that creates the tables, or nil.
 	schema *process
+	// routes is nil unless the program is one of several behind the balancer.
+	routes *routes.Backend
 }
 
 func (p *program) isGenerated() bool { return p.Dockerfile == "" }

@@ -60,6 +60,10 @@ func (c *conversion) upstreamsOf(s *service) (names []string) {
 		hosts = append(hosts, upstreamHosts(text)...)
 	}
 
+	if s.program != nil && !s.isJob {
+		hosts = append(hosts, c.calledServices(s.program)...)
+	}
+
 	if hosts == nil {
 		return nil
 	}

@@ -46,7 +46,7 @@ func (c *conversion) generateFiles() {
 	}
 
 	for _, s := range c.services {
-		if s.isBackend {
+		if s.Name == c.app.Balanced {
 			machine, instance := c.balancerDefinitions(s)
 			graph += machine
 			instances += instance
@@ -113,7 +113,7 @@ func (s *service) componentDefinitions(extendsProgram bool) string {
 		b.WriteString(", random[secret] " + name)
 	}
 
-	b.WriteString(";\n")
+	b.WriteString(";\n" + s.routeExports())
 	imports := slices.Clone(s.importedVariables)
 	for _, d := range s.imports {
 		imports = append(imports, d.service.component+".ip")

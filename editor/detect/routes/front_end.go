@@ -53,6 +53,9 @@ func (f *frontEnd) findPorts() {
 	}
 }
 
+// hasServer reports whether a server of the front end sees its requests. A Dockerfile of its own may run one.
+func (f *frontEnd) hasServer() bool { return f.Description.PagesDir == "" }
+
 // endpointFiles lists the files with which frameworks answer requests other than for pages. The group is their path.
 var endpointFiles = []*regexp.Regexp{
 	regexp.MustCompile(`^(?:src/)?app((?:/.+)?)/route\.[jt]sx?$`),          // Next.js

@@ -116,7 +116,7 @@ func (r *router) addPart(code *source, b *Backend) {
 		r.frontEnds = append(r.frontEnds, f)
 
 		b.Pages = Static
-		if code.Description.PagesDir == "" {
+		if f.hasServer() {
 			b.Pages = Rendered
 		}
 
@@ -233,7 +233,7 @@ func (r *router) applyRule(f *frontEnd, rule rule) {
 	f.addCall(s)
 	if a.isLoopback() && isRelayable(a.port) {
 		r.addRelay(f.Backend, a.port, s)
-	} else if a.host != "" && !strings.ContainsAny(a.host, ".[") && !a.isLoopback() {
+	} else if f.hasServer() && a.host != "" && !strings.ContainsAny(a.host, ".[") && !a.isLoopback() {
 		s.addAlias(a)
 	}
 
@@ -294,7 +294,7 @@ func (r *router) addAddress(f *frontEnd, m mention, s *server) {
 		f.addCall(s)
 	}
 
-	if s != nil && m.isLoopback() && isRelayable(m.port) {
+	if s != nil && m.isLoopback() && isRelayable(m.port) && m.host != "0.0.0.0" {
 		r.addRelay(f.Backend, m.port, s)
 	}
 }
