@@ -197,6 +197,9 @@ func (d *Draft) hostOf(s *services.Service) string {
 	return ""
 }
 
+// routeVariables are the variables with which a backend tells load balancers which requests it gets.
+var routeVariables = []string{"host", "paths", "pages", "origins", "allowed_origin", "direct_ports"}
+
 // exportSettings returns the exported variables of a service that its instances may override. It leaves out addresses,
 // generated values and the folders of data, because changing those would break the service or hide its data.
 func (d *Draft) exportSettings(s *services.Service) (all []Setting) {
@@ -220,7 +223,7 @@ func (d *Draft) exportSettings(s *services.Service) (all []Setting) {
 			isAddress := model.IsAddress(v.Name) && !s.External
 			// A binding provides the variables of its facets to its consumers.
 			isProvided := at != first.Path && len(model.Overridden(declared, local).Local) > 1
-			isHost := local == "host" && d.isSubtype(s.Component, backendFacet)
+			isHost := slices.Contains(routeVariables, local) && d.isSubtype(s.Component, backendFacet)
 
 			if isLiteral(v) && !isComputed && !isVolume && !isAddress && !isProvided && !isHost {
 				all = append(all, Setting{SettingKey(v.Name), v.Value.Text})

@@ -171,7 +171,7 @@ func (s *service) routeExports() string {
 	var lines strings.Builder
 	add := func(name string, values ...string) {
 		if value := strings.Join(values, " "); value != "" {
-			fmt.Fprintf(&lines, "\texports: http-backend.%s = \"%s\";\n", name, value)
+			fmt.Fprintf(&lines, "\texports: %s = \"%s\";\n", name, value)
 		}
 	}
 

@@ -30,9 +30,16 @@ var developmentPorts = []struct {
 	name  string
 	ports []uint16
 }{
-	{"next", []uint16{3000}}, {"nuxt", []uint16{3000}}, {"react-scripts", []uint16{3000}}, {"astro", []uint16{4321}},
-	{"@angular/core", []uint16{4200}}, {"@vue/cli-service", []uint16{8080}}, {"gatsby", []uint16{8000}},
-	{"vite", []uint16{5173, 5174, 4173}}, {"parcel", []uint16{1234}}, {"webpack-dev-server", []uint16{8080}},
+	{"next", []uint16{3000}},
+	{"nuxt", []uint16{3000}},
+	{"react-scripts", []uint16{3000}},
+	{"astro", []uint16{4321}},
+	{"@angular/core", []uint16{4200}},
+	{"@vue/cli-service", []uint16{8080}},
+	{"gatsby", []uint16{8000}},
+	{"vite", []uint16{5173, 5174, 4173}},
+	{"parcel", []uint16{1234}},
+	{"webpack-dev-server", []uint16{8080}},
 }
 
 var ownPort = regexp.MustCompile(`(?:\bport["']?: *|--port[ =]|next dev -p |\bPORT=)(\d{4,5})\b`)
@@ -58,12 +65,12 @@ func (f *frontEnd) hasServer() bool { return f.Description.PagesDir == "" }
 
 // endpointFiles lists the files with which frameworks answer requests other than for pages. The group is their path.
 var endpointFiles = []*regexp.Regexp{
-	regexp.MustCompile(`^(?:src/)?app((?:/.+)?)/route\.[jt]sx?$`),          // Next.js
-	regexp.MustCompile(`^(?:src/)?pages(/api/.+?)(?:/index)?\.[jt]sx?$`),   // Next.js, Astro
-	regexp.MustCompile(`^server(/api/.+?)(?:/index)?(?:\.\w+)?\.[jt]s$`),   // Nuxt
+	regexp.MustCompile(`^(?:src/)?app((?:/.+)?)/route\.[jt]sx?$`),           // Next.js
+	regexp.MustCompile(`^(?:src/)?pages(/api/.+?)(?:/index)?\.[jt]sx?$`),    // Next.js, Astro
+	regexp.MustCompile(`^server(/api/.+?)(?:/index)?(?:\.\w+)?\.[jt]s$`),    // Nuxt
 	regexp.MustCompile(`^server/routes(/.+?)(?:/index)?(?:\.\w+)?\.[jt]s$`), // Nuxt
-	regexp.MustCompile(`^src/routes((?:/.+)?)/\+server\.[jt]s$`),           // SvelteKit
-	regexp.MustCompile(`^(?:app|src)/routes(/api[./].+?)\.[jt]sx?$`),       // Remix, React Router, TanStack Start
+	regexp.MustCompile(`^src/routes((?:/.+)?)/\+server\.[jt]s$`),            // SvelteKit
+	regexp.MustCompile(`^(?:app|src)/routes(/api[./].+?)\.[jt]sx?$`),        // Remix, React Router, TanStack Start
 }
 
 var (

@@ -251,7 +251,7 @@ func (r *router) applyRule(f *frontEnd, rule rule) {
 
 	if !isUnderstood && f.Pages == Static { // other front ends apply their rules themselves
 		f.Project.Warn(rule.at, "the rule for %s is not understood; in roboconf/graph/main.graph, add its prefix to "+
-			"http-backend.paths of %s, as /PREFIX or /PREFIX=/REPLACEMENT", rule.pattern, s.Service)
+			"the export paths of %s, as /PREFIX or /PREFIX=/REPLACEMENT", rule.pattern, s.Service)
 	}
 }
 
@@ -392,7 +392,7 @@ func (r *router) publishServers() {
 			r.addPath(s.Backend, Path{prefixes[s], "/"})
 		case len(s.Paths) == 0:
 			s.Project.Note(detect.Place{File: s.folder}, "only the other parts reach this server; to publish it, write "+
-				"http-backend.paths = \"/%s=/\" in roboconf/graph/main.graph", s.Service)
+				"paths = \"/%s=/\" in roboconf/graph/main.graph", s.Service)
 		}
 
 		if len(s.Paths) > 0 && len(r.frontEnds) > 0 {

@@ -141,6 +141,7 @@ func (f *frontEnd) setDefault(name, value string) {
 		f.Description.Env = map[string]string{}
 	}
 	f.Description.Env[name] = value
+	f.Description.Missing = slices.DeleteFunc(f.Description.Missing, func(v detect.Variable) bool { return v.Name == name })
 }
 
 var webSocketName = regexp.MustCompile(`(^|_)(WS|WEBSOCKET|SOCKET)(_|$)`)

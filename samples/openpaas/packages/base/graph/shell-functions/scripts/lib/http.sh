@@ -17,20 +17,23 @@ check_health() {
 
 # each_backend FUNCTION calls FUNCTION PATH ADDRESS WEIGHT HEALTH HOST... for each import of http-backend. A host is a
 # name in lower case, or * for any. It names and skips an import whose values could break a configuration.
-# A lab also has backends that fail their check. They are skipped while a good one has the same hosts.
+# FUNCTION can read other variables of the import with backend_words.
+# A lab also has backends that fail their check. They are skipped while a good one has the same hosts and paths.
 each_backend() {
-	local i key variable path ip port weight health host failing word words hosts name='[a-z0-9][a-z0-9_-]{0,62}' good=
+	local i key variable path ip port weight health host paths pages failing word words hosts good=
+	local name='[a-z0-9][a-z0-9_-]{0,62}'
 	for ((i = 0; i < http_backend_size; i++)); do
 		failing=http_backend_${i}_failing host=http_backend_${i}_host
-		[[ ${!failing-} ]] || good+="<${!host-}>"
+		paths=http_backend_${i}_paths pages=http_backend_${i}_pages
+		[[ ${!failing-} ]] || good+="<${!host-}|${!paths-}|${!pages-}>"
 	done
 	for ((i = 0; i < http_backend_size; i++)); do
 		# No process is started here, because each change of a backend reads all of them.
-		for key in path ip port weight health host failing; do
+		for key in path ip port weight health host paths pages failing; do
 			variable=http_backend_${i}_${key/path/name}
 			printf -v $key %s "${!variable-}"
 		done
-		if [[ $failing && $good == *"<$host>"* ]]; then continue; fi
+		if [[ $failing && $good == *"<$host|$paths|$pages>"* ]]; then continue; fi
 		read -rd '' -a words <<<"${host//,/ }" || true # at the end of the input
 		hosts=()
 		for word in "${words[@],,}"; do
@@ -45,6 +48,26 @@ each_backend() {
 			echo "$path gets no requests: it needs a port, host names, a health such as /health, and a weight up to 100" >&2
 		fi
 	done
+}
+
+# backend_words ARRAY NAME PATTERN EXAMPLE sets an array to the words of a variable of the backend that each_backend is
+# visiting. If a word does not match the pattern, it names the backend and returns 1.
+backend_words() {
+	local variable=http_backend_${i}_$2 word
+	local -n result=$1
+	variable=${!variable-}
+	read -rd '' -a result <<<"${variable//,/ }" || true # at the end of the input
+	for word in "${result[@]}"; do
+		[[ $word =~ ^($3)$ ]] && continue
+		echo "$path gets no requests: its $2 must look like $4" >&2
+		return 1
+	done
+}
+
+# backend_paths ARRAY is backend_words for the variable paths. Each word is PREFIX, PREFIX=REPLACEMENT or none.
+backend_paths() {
+	local prefix='(/[A-Za-z0-9_.~@+-]+)+/?'
+	backend_words "$1" paths "none|/|$prefix(=(/|$prefix))?" '/api or /api=/'
 }
 
 # print_proxies prints the proxies whose X-Forwarded headers a balancer keeps, one on each line: those of its variable
