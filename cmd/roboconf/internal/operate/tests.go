@@ -98,8 +98,12 @@ func (t *projectTests) isAskedFor(cmd *cobra.Command, args []string) bool {
 		return t.inLab
 	}
 
+	if dash := cmd.ArgsLenAtDash(); dash >= 0 { // Only a test runner takes arguments after the name.
+		return dash > 0
+	}
+
 	_, isService := names.Service(names.FromFiles(folderOfTests(cmd)), args[0])
-	return isService && cmd.ArgsLenAtDash() != 0
+	return isService
 }
 
 // simulationFlags are the flags of roboconf test that mean nothing for the tests of a project.
