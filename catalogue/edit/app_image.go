@@ -95,7 +95,7 @@ func (p *program) describeForImage() (*compose.Program, error) {
 		return nil, i18n.Errorf("--start and --app are for a generated Dockerfile; %s names its command itself",
 			p.dockerfile)
 	case p.dockerfile != "":
-		p.project = detect.NewProject(p.fsys, p.project.Files, detect.Choices{})
+		p.project = detect.NewProject(p.fsys, p.project.Files, detect.Choices{OnlyProcfile: true})
 		p.description = detect.Services(all.Languages(), p.project)
 	case noStart:
 		return nil, i18n.Errorf("%w; name the command with --start, or in a Procfile as web: COMMAND", p.detectErr)

@@ -178,7 +178,8 @@ func (d *Draft) detectLanguage(ctx context.Context, p *program) {
 		}
 	}
 
-	p.project = detect.NewProject(p.fsys, names, detect.Choices{Start: p.Start, App: p.Program, Debian: p.debian})
+	choices := detect.Choices{Start: p.Start, App: p.Program, Debian: p.debian, OnlyProcfile: true}
+	p.project = detect.NewProject(p.fsys, names, choices)
 	if err == nil {
 		p.description, err = detect.Describe(all.Languages(), p.project)
 	}

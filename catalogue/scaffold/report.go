@@ -121,8 +121,11 @@ func translatedTools(language string) i18n.Text {
 	return i18n.Join(", ", tools...)
 }
 
-// loadDescription describes a job that loads a file into an empty database.
+// loadDescription describes a job that loads a file into an empty database, or applies a folder of migrations.
 func loadDescription(s compose.Service) i18n.Text {
+	if strings.HasSuffix(s.Loads, "/") {
+		return i18n.Textf("apply the new files in %s", s.Loads)
+	}
 	return i18n.Textf("load %s if there are no tables", s.Loads)
 }
 

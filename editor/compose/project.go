@@ -24,8 +24,8 @@ type Program struct {
 	*detect.Description
 	Project *detect.Project
 	Part    detect.Part
-	// Dockerfile is the absolute path of the project's own Dockerfile, or "" to generate one. If it is set, only the
-	// services of the description are used.
+	// Dockerfile is the absolute path of the project's own Dockerfile, or "" to generate one. If it is set, the
+	// description comes from detect.Services.
 	Dockerfile string
 	// HasAllVariables is set if the conversion must add no secret and no default to the description.
 	HasAllVariables bool
@@ -54,6 +54,8 @@ type program struct {
 	// live reload uses it.
 	developmentFile string
 	isLive          bool
+	// schedulers lists the processes of which two must never run.
+	schedulers []string
 	// schema is the job that creates the tables, or nil.
 	schema *process
 	// routes is nil unless the program is one of several behind the balancer.
@@ -154,6 +156,8 @@ func (c *conversion) addProgram(p *program) error {
 		return err
 	}
 
+	p.NoteSeed(p.Project, cmp.Or(p.web, p.processes[len(p.processes)-1]))
+
 	c.noteMissingVariables(p, base)
 
 	if p.Project.EarlierModel && !isFile(env) && findEnvSample(env) != "" {
@@ -185,6 +189,7 @@ func (c *conversion) readDockerfile(p *program) (d *dockerfile, file string, err
 		c.app.Sources = append(c.app.Sources, p.Part.Path(p.Project.Manifest))
 	} else {
 		text, err = readText(file)
+		p.ApplyOwnImage(p.Project, text)
 		c.lines.addFile(file, "", false)
 		c.app.Sources = append(c.app.Sources, c.lines.displayName(file))
 	}
@@ -214,6 +219,8 @@ type process struct {
 	// client.
 	sqlFile   string
 	variables types.MappingWithEquals
+	// detected is set for a process that no Procfile names.
+	detected *detect.Process
 }
 
 // readProcesses returns the lines of the Procfile, and the processes that the description adds.
@@ -245,7 +252,7 @@ func (c *conversion) readProcesses(p *program) (processes []process, err error) 
 	}
 
 	if p.Release != "" {
-		addOrReplace(process{name: detect.ReleaseProcess, command: p.Release})
+		addOrReplace(process{name: detect.ReleaseProcess, command: p.Release, detected: p.detectedRelease()})
 	}
 
 	hasMainProcess := slices.ContainsFunc(processes, func(other process) bool {
@@ -254,8 +261,12 @@ func (c *conversion) readProcesses(p *program) (processes []process, err error) 
 	switch {
 	case p.Start != "" && p.Worker:
 		addOrReplace(process{name: "worker"})
-	case p.Start != "" || !hasMainProcess:
+	case p.Start != "" || p.KeepsWeb || !hasMainProcess:
 		addOrReplace(process{name: detect.WebProcess})
+	}
+
+	for _, w := range p.Workers {
+		processes = append(processes, process{name: w.Name, command: w.Command, detected: &w})
 	}
 
 	return processes, nil
@@ -286,6 +297,7 @@ func (c *conversion) addProcesses(p *program, base types.ServiceConfig, d *docke
 		s.DependsOn = maps.Clone(base.DependsOn)
 		s.Name = c.freeServiceName(p.serviceName(proc))
 		p.setCommand(&s, d, proc.command)
+		c.configureDetected(p, &s, proc)
 
 		if p.isGenerated() {
 			_, server, _ := strings.Cut(p.Start, " && exec ") // the commands before it only prepare the server

@@ -44,10 +44,10 @@ func (c *conversion) rolloutText() string {
 		lines += s.rolloutLines()
 	}
 	if lines == "" {
-		return rollout.Starter
+		return rollout.Starter + c.schedulerLines()
 	}
 
-	return rollout.Starter + "\n# From deploy.update_config:\n" + lines
+	return rollout.Starter + c.schedulerLines() + "\n# From deploy.update_config:\n" + lines
 }
 
 // rolloutLines returns the lines of the rollout file for the update_config of a service.

@@ -25,9 +25,9 @@ func (p *Project) Commands() (lines []string) {
 	return lines
 }
 
-// HasProcess reports whether the user named a process that keeps running, so that Description.Start is not used.
+// HasProcess reports whether the user named the main process, so that Description.Start is not used.
 func (p *Project) HasProcess() bool {
-	return p.Start != "" || p.Processes[WebProcess] != "" || p.hasWorkers()
+	return p.Start != "" || p.Processes[WebProcess] != "" || (p.hasWorkers() && !p.keepsWeb)
 }
 
 // Code is like Text, but for a file that the build may not need. It returns "" for a large or binary file, and never

@@ -6,14 +6,12 @@ package detect
 
 import (
 	"cmp"
-	"maps"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/debian"
-	"github.com/roboconf/workbench/model/image"
 )
 
 // Language recognises the projects of one language.
@@ -26,6 +24,10 @@ type Language struct {
 	Programs []string
 	// Weak is set if the manifests are only source files, which projects in other languages may have too.
 	Weak bool
+	// Matches, unless it is nil, is a further condition for a project that has one of the manifests.
+	Matches func(p *Project) bool
+	// Tools is the language's table of migration tools, workers and schedulers; see Project.UseTools.
+	Tools []Tool
 	// Describe reads a project. It reports what is wrong with Project.Fail, and may then return nil.
 	Describe func(p *Project) *Description
 }
@@ -60,6 +62,12 @@ type Description struct {
 	Release string
 	// Setup is a command that creates the tables, and may delete their rows. It only runs for a new SQLite database.
 	Setup string
+	// Workers lists the workers, schedulers and WebSocket servers that run beside the program, in its image.
+	Workers []Process
+	// KeepsWeb is set if the project's own image runs its command as the web process, beside the workers of a Procfile.
+	KeepsWeb bool
+	// SkipsEntrypoint is set if the entry point of the project's own image does not suit Release and Workers.
+	SkipsEntrypoint bool
 	// Env holds variables for all processes that are not part of the image. The user's own values take precedence. See
 	// Secret.
 	Env map[string]string
@@ -88,6 +96,15 @@ type Description struct {
 	alternatives    []Need
 	debian          debian.Release
 	existingVolumes map[string]string // see Choices.Volumes
+
+	stack *Stack
+	// migration and seed are the processes of the tools that apply, or nil. The migration may be unable to run.
+	migration, seed *Process
+	migratesItself  bool
+	// generated is how a project with its own Dockerfile would be built without it, and ownDir is the working
+	// directory of its image.
+	generated *Description
+	ownDir    string
 }
 
 // DefaultPort is the port of a program whose language has no usual one.
@@ -120,6 +137,8 @@ type Choices struct {
 	// EarlierModel is set for a model that version 0.4 or older created. It keeps its meaning, so what a new model
 	// would gain, such as a worker, is only a finding.
 	EarlierModel bool
+	// OnlyProcfile is set if the user names all workers in a Procfile, as for roboconf add app.
+	OnlyProcfile bool
 }
 
 // ErrNoProgram is the error for a folder that no language recognises.
@@ -142,6 +161,7 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 		return nil, err
 	}
 
+	p.keepsWeb = p.listsOnlyWorkers(l)
 	d := l.Describe(p)
 
 	if p.err != nil {
@@ -171,6 +191,7 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 	hasDriver := d.needsSQL()
 	p.finalizeNeeds(d)
 	p.finalizeRelease(d, hasDriver)
+	p.finalizeWorkers(d)
 
 	p.completeVariables(d)
 	p.finalizeDevelopment(d)
@@ -180,45 +201,6 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 	}
 
 	return d, p.err
-}
-
-// Services returns a description with only the services of a project that has its own Dockerfile. That Dockerfile
-// decides how the project is built, so nothing is an error or a finding.
-func Services(languages []Language, p *Project) *Description {
-	d := &Description{}
-	if l, err := p.chooseLanguage(languages); err == nil {
-		if full := l.Describe(p); full != nil {
-			d.Needs = full.Needs
-			d.Variables = full.Variables
-			d.LegacyMongoDB = full.LegacyMongoDB
-		}
-	}
-
-	p.readAppJSON(d)
-	p.Findings = nil
-	p.Apps = nil
-	d.Env = nil
-	p.finalizeNeeds(d)
-
-	return d
-}
-
-// applyProcfile replaces the commands that a language found with the commands that the user wrote.
-func (p *Project) applyProcfile(d *Description) {
-	if line := cmp.Or(p.Start, p.Processes[WebProcess]); line != "" {
-		d.Start = line
-		d.Worker = false
-	} else if p.hasWorkers() {
-		d.Start = ""
-		d.Worker = true
-	}
-}
-
-// hasWorkers reports whether the Procfile has a process that keeps running, besides the web process.
-func (p *Project) hasWorkers() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Keys(p.Processes)), func(name string) bool {
-		return name != WebProcess && name != ReleaseProcess && !image.IsInteractive(name)
-	})
 }
 
 // chooseLanguage returns the language of a project, and sets p.Manifest.
@@ -236,7 +218,7 @@ func (p *Project) chooseLanguage(languages []Language) (Language, error) {
 			}
 		}
 
-		if names := p.Glob(l.Manifests...); len(names) > 0 {
+		if names := p.Glob(l.Manifests...); len(names) > 0 && (l.Matches == nil || l.Matches(p)) {
 			found = append(found, match{l, names[0]})
 		}
 	}

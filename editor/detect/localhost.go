@@ -42,6 +42,9 @@ var (
 	localRedis = regexp.MustCompile(`(?:redis\.createClient|Redis|[rR]edisStore)\(\s*(?:\)|(?:host\s*=\s*)?["']` +
 		loopback + `)|` +
 		loopback + `:6379`)
+	// localQueue matches a job queue that looks for Redis at the default address.
+	localQueue = regexp.MustCompile(`Redis(?:Settings|Broker)\(\s*\)|RedisHuey\(\s*(?:["'][\w-]+["'])?\s*\)|` +
+		`new (?:Bull|Queue)\(\s*["'][\w -]+["']\s*\)|` + loopback + `["'],\s*["']?(?i:port)["']?\s*[:=]\s*6379`)
 	// hasDefault matches a line in which the address is only the default of a variable.
 	hasDefault = regexp.MustCompile(`(?i)(env\w*|config\w*|get\w*|fetch)\W+\w+\W*,|` +
 		`\|\||\?\?|\bor\b|default["']?\s*=|\$\{\w+:|^\s*(#|//|\*)`)
@@ -97,7 +100,12 @@ func (p *Project) findHardCodedAddress(s Service) *Local {
 
 	switch {
 	case s == Redis:
-		for _, m := range p.searchHardCoded(localRedis) {
+		clients := p.searchHardCoded(localRedis)
+		if !p.KeepsProcesses() {
+			clients = append(clients, p.searchHardCoded(localQueue)...)
+		}
+
+		for _, m := range clients {
 			addresses = append(addresses, Local{At: m.At})
 		}
 	case s.IsSQL():

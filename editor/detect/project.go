@@ -20,6 +20,7 @@ import (
 const (
 	WebProcess     = "web"
 	ReleaseProcess = "release"
+	WorkerProcess  = "worker"
 )
 
 const procfile = packages.Procfile
@@ -49,6 +50,10 @@ type Project struct {
 	implicitVariables []string
 	requiredVariables []Variable // see Requires
 	err               error
+
+	hasOwnImage     bool
+	keepsWeb        bool      // see listsOnlyWorkers
+	programFindings []Finding // see AboutProgram
 }
 
 // Place is a line of a file of the project.
@@ -199,7 +204,7 @@ var (
 		`^(\.?(example|sample))?\.env$|^(config|ormconfig|database|default)\.json$`)
 	// ignoredCode matches tests, examples and third-party code.
 	ignoredCode = regexp.MustCompile(`(^|/)(\.[^/]+|node_modules|vendor|venv|site-packages|__tests__|tests?|spec|e2e|testdata|` +
-		`docs?|examples?|migrations|static|assets|dist)/|(^|/)(test_|conftest)|[._](test|spec|min)\.\w+$|lock\.`)
+		`docs?|examples?|migrations|static|assets|dist)/|(^|/)(test_|conftest)|[._](test|spec|min)\.\w+$|[._-]lock\.`)
 )
 
 // Search returns the matches of a pattern in the program's own code and settings. If suffixes are given, it only
@@ -212,13 +217,20 @@ func (p *Project) Search(pattern *regexp.Regexp, suffixes ...string) (matches []
 		}
 
 		text, _ := p.readText(name) // the build may not need it
-		for _, at := range pattern.FindAllStringSubmatchIndex(text, 100) {
-			m := Match{At: lineAtOffset(name, text, at[0])}
-			for n := 0; n < len(at); n += 2 {
-				m.Groups = append(m.Groups, text[max(at[n], 0):max(at[n+1], 0)])
-			}
-			matches = append(matches, m)
+		matches = append(matches, matchesIn(name, text, pattern)...)
+	}
+
+	return matches
+}
+
+// matchesIn returns the matches of a pattern in the text of a file.
+func matchesIn(name, text string, pattern *regexp.Regexp) (matches []Match) {
+	for _, at := range pattern.FindAllStringSubmatchIndex(text, 100) {
+		m := Match{At: lineAtOffset(name, text, at[0])}
+		for n := 0; n < len(at); n += 2 {
+			m.Groups = append(m.Groups, text[max(at[n], 0):max(at[n+1], 0)])
 		}
+		matches = append(matches, m)
 	}
 
 	return matches
@@ -288,9 +300,32 @@ func (p *Project) ChooseApp(at Place, names []string) string {
 	case p.App != "":
 		p.Fail(at, "there is no program %s; choose one with --app: %s", p.App, strings.Join(names, ", "))
 	case len(names) > 1:
-		p.Note(at, "%s runs, and not %s; to choose another: roboconf init --app %s",
-			names[0], strings.Join(names[1:], ", "), shellword.Join(names[1]))
+		p.addFinding(otherAppsFinding(at, names))
 	}
 
 	return names[0]
+}
+
+func otherAppsFinding(at Place, names []string) Finding {
+	return Finding{At: at, Text: i18n.Textf("%s runs, and not %s; to choose another: roboconf init --app %s",
+		names[0], strings.Join(names[1:], ", "), shellword.Join(names[1]))}
+}
+
+// RunsApps removes the programs that run beside the chosen one from Apps, and from the finding of ChooseApp.
+func (p *Project) RunsApps(at Place, names []string) {
+	if len(p.Apps) < 2 {
+		return
+	}
+
+	index := slices.Index(p.Findings, otherAppsFinding(at, p.Apps))
+	p.Apps = slices.DeleteFunc(slices.Clone(p.Apps), func(name string) bool { return slices.Contains(names, name) })
+
+	switch {
+	case index < 0:
+		// The user has chosen.
+	case len(p.Apps) > 1:
+		p.Findings[index] = otherAppsFinding(at, p.Apps)
+	default:
+		p.Findings = slices.Delete(p.Findings, index, index+1)
+	}
 }

@@ -130,15 +130,31 @@ type Need struct {
 	At      Place
 	// Local is set if the code looks for the service on localhost.
 	Local *Local
-	// Schema is the SQL file that creates the tables. It is "" if the program creates them itself, or has none.
+	// Schema is the SQL file that creates the tables, or a folder of migrations with a trailing slash. It is "" if the
+	// program creates them itself, or has none.
 	Schema string
 }
 
 // Need proposes a service, unless it is proposed already.
 func (d *Description) Need(s Service, driver string, at Place) {
-	if !slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service == s }) {
+	if !d.needs(s) {
 		d.Needs = append(d.Needs, Need{Service: s, Driver: driver, At: at})
 	}
+}
+
+// Bind sets a variable of Variables. The value "" keeps a usual variable from being set.
+func (d *Description) Bind(s Service, name, value string) {
+	if d.Variables == nil {
+		d.Variables = map[Service]map[string]string{}
+	}
+	if d.Variables[s] == nil {
+		d.Variables[s] = map[string]string{}
+	}
+	d.Variables[s][name] = value
+}
+
+func (d *Description) needs(s Service) bool {
+	return slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service == s })
 }
 
 func (d *Description) needsSQL() bool {

@@ -25,11 +25,25 @@ func (p *Project) finalizeRelease(d *Description, hasDriver bool) {
 	case d.Release == "" && canRunSetup && p.keepsPlainSQLite(d):
 		d.Release = d.setupOnceCommand()
 	case d.Release == "" && !migrationCommand.MatchString(d.Start):
-		for n, need := range d.Needs {
-			if need.Service.IsSQL() {
-				d.Needs[n].Schema = p.findSchema(need.Service)
-			}
-		}
+		p.chooseSQLFiles(d)
+	}
+
+	if d.migration != nil && d.Release != "" && d.migration.Tool.Caveat != "" {
+		p.Note(d.migration.At, "%s", d.migration.Tool.Caveat)
+	}
+}
+
+// chooseSQLFiles sets the files that create the tables of a project without another migration.
+func (p *Project) chooseSQLFiles(d *Description) {
+	at := slices.IndexFunc(d.Needs, func(n Need) bool { return n.Service.IsSQL() })
+	if at < 0 {
+		p.findSQLFiles(d, "")
+		return
+	}
+
+	d.Needs[at].Schema = p.findSQLFiles(d, d.Needs[at].Service)
+	if d.Needs[at].Schema != "" && d.seed == nil {
+		p.noteSeedFile(d.Needs[at])
 	}
 }
 
@@ -128,9 +142,17 @@ type sqlClient struct {
 	sedScript string
 	// undoCommand removes what a failed file has created. It is "" if the file is loaded in one transaction.
 	undoCommand string
+
+	// plainCommand is like command, but begins no transaction.
+	plainCommand string
+	// listTables is the query for the names of all tables, and historyTable records the applied migrations.
+	listTables, historyTable string
 }
 
-const ownTables = " FROM information_schema.tables WHERE table_schema = database()"
+const (
+	ownTables      = " FROM information_schema.tables WHERE table_schema = database()"
+	mariadbCommand = `mariadb -N --default-character-set=utf8mb4 -u "$MYSQL_USER" "$MYSQL_DATABASE"`
+)
 
 var sqlClients = map[Service]sqlClient{
 	PostgreSQL: {
@@ -138,10 +160,16 @@ var sqlClients = map[Service]sqlClient{
 		command:       "psql -qtA --single-transaction -v ON_ERROR_STOP=1 -f -",
 		countTables:   "SELECT count(*) FROM pg_stat_user_tables",
 		sedScript:     `/^.c(onnect)? |^SET transaction_timeout/d`,
+		plainCommand:  "psql -qtA -v ON_ERROR_STOP=1",
+		listTables:    "SELECT relname FROM pg_stat_user_tables",
+		historyTable:  "public.roboconf_migrations",
 	},
 	MariaDB: {
 		debianPackage: "mariadb-client-core",
-		command:       `mariadb -N --default-character-set=utf8mb4 -u "$MYSQL_USER" "$MYSQL_DATABASE"`,
+		command:       mariadbCommand,
+		plainCommand:  mariadbCommand,
+		listTables:    "SELECT table_name" + ownTables,
+		historyTable:  "roboconf_migrations",
 		countTables:   "SELECT count(*)" + ownTables,
 		sedScript: `s/utf8mb4_0900_ai_ci/utf8mb4_unicode_ci/g; s/^(create|drop) schema/\1 database/I; ` +
 			`s/((table|exists|into|references) +)\x60[^\x60]+\x60\./\1/I`,
@@ -150,14 +178,21 @@ var sqlClients = map[Service]sqlClient{
 	},
 }
 
-// skippedStatements matches the statements about databases and accounts, which already exist, and about tables that do
-// not exist yet.
-const skippedStatements = `(create|drop|alter)\s+(database|user|role)\s|drop table |use\s+\S+\s*;|` +
-	`grant .* on .* to |flush privileges|alter .* owner to `
+// These patterns match the statements about databases and accounts, which already exist. skippedStatements also matches
+// those about tables that do not exist yet.
+const (
+	databaseStatements = `(create|drop|alter)\s+(database|user|role)\s|`
+	accountStatements  = `use\s+\S+\s*;|grant .* on .* to |flush privileges|alter .* owner to `
+	skippedStatements  = databaseStatements + `drop table |` + accountStatements
+)
 
-// SchemaDockerfile returns the Dockerfile of SchemaProcess. The job only loads into a database without tables, so a
-// failure must leave no table behind.
+// SchemaDockerfile returns the Dockerfile of SchemaProcess. A single file is only loaded into a database without
+// tables, so a failure must leave no table behind.
 func (n Need) SchemaDockerfile(r debian.Release) (string, error) {
+	if n.HasMigrations() {
+		return n.migrationsDockerfile(r)
+	}
+
 	c := sqlClients[n.Service]
 	script := []string{
 		"sql() { " + c.command + "; }",

@@ -11,7 +11,7 @@ func TestSchemaFile(t *testing.T) {
 		{[]string{"db/shop.sql", table, "db/seed.sql", "insert into a values (1);"}, "db/shop.sql"},
 		{[]string{"old.sql", table, "db/schema.sql", table}, "db/schema.sql"},
 		{[]string{"a.sql", table, "b.sql", table}, ""},
-		{[]string{"migrations/1.sql", table}, ""},
+		{[]string{"migrations/birds.sql", table}, ""},
 		{[]string{"a.sql", "create table a (id int auto_increment);"}, ""},
 		{[]string{"a.sql", table, "main.js", `run(read("a.sql"))`}, ""},
 		{[]string{"a.sql", table, "main.js", `sequelize.sync()`}, ""},

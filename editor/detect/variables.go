@@ -129,6 +129,8 @@ func (d *Description) Bindings(p *Project, s Service) map[string]string {
 
 	variables[urls[0]] = url
 	maps.Copy(variables, d.Variables[s])
+	maps.DeleteFunc(variables, func(_, value string) bool { return value == "" })
+
 	return variables
 }
 

@@ -1,6 +1,7 @@
 package detect
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"path"
@@ -21,16 +22,18 @@ func (d *Description) Volumes() (list []Volume) {
 		list = append(list, Volume{"data", DataDir})
 	}
 	for _, dir := range folders {
-		list = append(list, Volume{d.volumeName(dir, folders), path.Join(AppDir, dir)})
+		list = append(list, Volume{d.volumeName(dir, folders), d.pathInImage(dir)})
 	}
 
 	return list
 }
 
+func (d *Description) pathInImage(dir string) string { return path.Join(cmp.Or(d.ownDir, AppDir), dir) }
+
 // volumeName returns the name of the volume for one of the folders. A folder keeps the name that an existing model has
 // for it. Any other folder gets a unique name, with a hash of its path if its letters alone are not unique.
 func (d *Description) volumeName(dir string, folders []string) string {
-	if name := d.existingVolumes[path.Join(AppDir, dir)]; name != "" {
+	if name := d.existingVolumes[d.pathInImage(dir)]; name != "" {
 		return name
 	}
 

@@ -28,5 +28,6 @@ func Languages() []detect.Language {
 		script.Language,
 		static.Language,
 		script.JavaScript,
+		static.OnlyFolder,
 	}
 }

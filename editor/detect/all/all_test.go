@@ -19,6 +19,8 @@ func TestLanguageAmongSeveral(t *testing.T) {
 		{map[string]string{"index.html": "", "app.js": ""}, "", "index.html"},
 		{map[string]string{"index.html": "", "server.js": ""}, "", "server.js"},
 		{map[string]string{"index.js": ""}, "", "index.js"},
+		{map[string]string{"htdocs/index.html": "", "htdocs/app.js": ""}, "", "htdocs/index.html"},
+		{map[string]string{"views/index.html": "", "app.js": ""}, "", "app.js"},
 		{map[string]string{"index.php": "", "package.json": "{}"}, "", "index.php"},
 		{map[string]string{"Procfile": "web: node shop.js", "tool.py": ""}, "", "Procfile"},
 		{map[string]string{"Procfile": "web: node shop.js", "package.json": "{}"}, "", "package.json"},

@@ -149,6 +149,10 @@ func describeArchive(
 		rest += fmt.Sprintln("release:", d.Release)
 	}
 
+	for _, w := range d.Workers {
+		rest += fmt.Sprintf("%s: %s\n", w.Name, w.Command)
+	}
+
 	for _, name := range slices.Sorted(maps.Keys(d.Env)) {
 		rest += fmt.Sprintf("env: %s=%s\n", name, d.Env[name])
 	}

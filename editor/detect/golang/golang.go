@@ -19,6 +19,7 @@ var Language = detect.Language{
 	Manifests: []string{goMod, goWork},
 	Programs:  []string{"go"},
 	Describe:  Describe,
+	Tools:     tools,
 }
 
 // drivers maps module paths, without a major version, to the services that the modules connect to.
@@ -46,6 +47,7 @@ func Describe(p *detect.Project) *detect.Description {
 		return nil
 	}
 
+	all := programs
 	web := cmp.Or(p.Start, p.Processes[detect.WebProcess])
 	outputs, runsGo := findNamedOutputs(p, programs, p.Commands()...)
 	d := &detect.Description{Summary: []string{"Go " + v.name()}, Installs: true}
@@ -77,6 +79,7 @@ func Describe(p *detect.Project) *detect.Description {
 	}
 
 	proposeServices(p, w, d)
+	outputs = useTools(p, w, d, all, outputs)
 	d.Stages = buildStages(p, w, v, outputs, runsGo)
 	d.Development = describeTests(p, w, d.Stages[0])
 

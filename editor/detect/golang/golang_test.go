@@ -9,6 +9,8 @@ import (
 
 func TestProjects(t *testing.T) { detecttest.Run(t, golang.Language) }
 
+func TestTools(t *testing.T) { detecttest.RunTools(t, golang.Language) }
+
 func FuzzProjects(f *testing.F) { detecttest.Fuzz(f, golang.Language) }
 
 func TestDevelopment(t *testing.T) { detecttest.RunDevelopment(t, golang.Language) }

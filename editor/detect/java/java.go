@@ -17,6 +17,7 @@ var Language = detect.Language{
 	Name:      "Java",
 	Programs:  []string{"java", "mvn", "mvnw", "gradle", "gradlew"},
 	Describe:  describe,
+	Tools:     tools,
 	Manifests: []string{pomFile, "build.gradle", "build.gradle.kts", "settings.gradle", "settings.gradle.kts"},
 }
 

@@ -120,6 +120,7 @@ func proposeServices(p *detect.Project, d *detect.Description, m module, modules
 	}
 
 	d.Variables = m.framework.serviceVariables(mysqlScheme)
+	useTools(p, d, dependencies)
 }
 
 // keepH2Data moves the folder of an H2 database to a volume.

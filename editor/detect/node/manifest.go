@@ -22,7 +22,7 @@ const pnpmWorkspace = "pnpm-workspace.yaml"
 type manifest struct {
 	file, dir string
 
-	Name, Main, Homepage, PackageManager                string
+	Name, Main, Type, Homepage, PackageManager          string
 	Scripts, Engines, Volta                             map[string]string
 	Dependencies, DevDependencies, OptionalDependencies map[string]string
 	DevEngines                                          struct {

@@ -18,6 +18,7 @@ var Language = detect.Language{
 	Manifests: manifestNames,
 	Programs:  []string{"node", "npm", "npx", "pnpm", "yarn", "next", "nodemon", "tsx", "ts-node"},
 	Describe:  describe,
+	Tools:     toolTable,
 }
 
 // project is a project with what is known about it so far.
@@ -117,20 +118,17 @@ func (p *project) describeProgram() *detect.Description {
 	d := &detect.Description{Port: usualPort, Start: p.startCommand()}
 	p.proposeServices(d)
 
-	lines := p.Commands()
 	if len(p.Processes) == 0 {
 		start := p.expandCommands(p.root, withRelativeDirs(cmp.Or(p.Start, d.Start)))
-		d.Release = p.releaseCommand(start)
-		lines = []string{cmp.Or(p.Start, d.Start), d.Release}
-
 		d.Worker = p.Start == "" && len(start) > 0 && p.isWorker(start[len(start)-1])
 		if d.Worker {
 			p.Note(detect.Place{File: p.app.file}, "nothing seems to listen, so the program runs as a worker; "+
 				"if it serves HTTP, add a Procfile with the line: web: %s", d.Start)
 		}
-	} else {
-		d.Release = p.releaseCommand(p.expandCommands(p.root, strings.Join(lines, ";")))
 	}
+
+	p.useTools(d)
+	lines := p.commandLines(d)
 
 	if setup := p.setupCommand(); setup != "" && d.Release == "" && len(d.Needs) == 0 {
 		d.Setup = setup

@@ -1,12 +1,10 @@
 package node
 
 import (
-	"cmp"
 	"maps"
 	"path"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/roboconf/workbench/editor/detect"
 )
@@ -27,9 +25,11 @@ var drivers = []struct {
 }
 
 var (
-	prismaProvider  = regexp.MustCompile(`(?s)datasource\s+\w+\s*\{[^}]*?provider\s*=\s*"(\w+)"`)
-	prismaVariable  = regexp.MustCompile(`\b(?:url|directUrl)\s*[=:]\s*env\(["'](\w+)["']\)`)
-	prismaProviders = map[string]detect.Service{
+	prismaProvider = regexp.MustCompile(`(?s)datasource\s+\w+\s*\{[^}]*?provider\s*=\s*"(\w+)"`)
+	prismaVariable = regexp.MustCompile(`\b(?:url|directUrl)\s*[=:]\s*env\(["'](\w+)["']\)`)
+	// prismaProcessVariable matches the other way to read a variable in prisma.config.ts, which a build may leave unset.
+	prismaProcessVariable = regexp.MustCompile(`\b(?:url|directUrl)\s*:\s*process\.env(?:\.|\[["'])(\w+)`)
+	prismaProviders       = map[string]detect.Service{
 		"postgresql": detect.PostgreSQL, "postgres": detect.PostgreSQL,
 		"mysql": detect.MariaDB, "mongodb": detect.MongoDB,
 	}
@@ -79,8 +79,13 @@ func (p *project) proposeServices(d *detect.Description) {
 	provider := firstGroup(prismaProvider, p.Text(schema))
 
 	variables := map[string]string{}
-	for _, found := range prismaVariable.FindAllStringSubmatch(p.Text(schema)+config, -1) {
-		variables[found[1]] = "{url}"
+	found := prismaVariable.FindAllStringSubmatch(p.Text(schema)+config, -1)
+	if !p.KeepsProcesses() {
+		found = append(found, prismaProcessVariable.FindAllStringSubmatch(config, -1)...)
+	}
+
+	for _, match := range found {
+		variables[match[1]] = "{url}"
 	}
 
 	if service, known := prismaProviders[provider]; known {
@@ -138,62 +143,4 @@ func (p *project) setupCommand() string {
 		}
 	}
 	return ""
-}
-
-var (
-	migrationScripts = []string{
-		"migrate:deploy", "db:migrate:deploy", "db:migrate", "migrate", "migration:run", "migrate:latest",
-	}
-	// unsafeMigration matches commands that ask questions, write migrations or drop data.
-	unsafeMigration = regexp.MustCompile(
-		`\b(dev|reset|push|fresh|refresh|drop|undo|rollback|down|generate|seed|make)\b`)
-	syncsModels = regexp.MustCompile(`\.sync\(|[uU]mzug`)
-	migration   = regexp.MustCompile(`\bmigrat(e|ion)|\bdb push`)
-)
-
-// releaseCommand returns the command that migrates the database. It returns "" if there is none, or if the start
-// command migrates.
-func (p *project) releaseCommand(start []command) string {
-	if anyCommandMatches(start, migration) {
-		return ""
-	}
-
-	if m, schema := p.prismaSchema(); m != nil && p.HasDir(path.Join(path.Dir(schema), "migrations")) {
-		return inFolder(m, p.programCommand("prisma migrate deploy"))
-	}
-
-	m := p.app
-	for _, script := range migrationScripts {
-		commands := p.expandCommands(m, m.Scripts[script])
-		// A script that only names its tool expects arguments.
-		if len(commands) > 0 && len(commands[0].words) > 1 && !anyCommandMatches(commands, unsafeMigration) {
-			return inFolder(m, p.runScriptCommand(script))
-		}
-	}
-
-	knexfile, _ := p.readConfig(m, "knexfile")
-	drizzle, drizzleConfig := p.readConfig(m, "drizzle.config")
-	hasMigrations := p.HasDir(m.path("migrations"))
-	hasSequelizeFiles := hasMigrations || p.Has(m.path(".sequelizerc"))
-
-	line := ""
-	switch {
-	case knexfile != "" && m.findDependency("knex") != "" &&
-		(hasMigrations || strings.Contains(p.Text(knexfile), "directory")):
-		line = "knex migrate:latest"
-	case m.findDependency("sequelize-cli") != "" && hasSequelizeFiles:
-		line = "sequelize db:migrate"
-	case m.findDependency("sequelize") != "" && hasSequelizeFiles && len(p.Search(syncsModels)) == 0:
-		p.Warn(p.lineOf(m, "sequelize"), "no migration runs, because sequelize-cli is not a dependency; add it")
-		return ""
-	case m.findDependency("node-pg-migrate") != "" && hasMigrations:
-		line = "node-pg-migrate up"
-	case m.findDependency("drizzle-kit") != "" && drizzle != "" &&
-		p.HasDir(m.path(cmp.Or(configValue(drizzleConfig, "out"), "drizzle"))):
-		line = "drizzle-kit migrate"
-	default:
-		return ""
-	}
-
-	return inFolder(m, p.programCommand(line))
 }

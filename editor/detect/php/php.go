@@ -16,6 +16,7 @@ var Language = detect.Language{
 	Name:      "PHP",
 	Manifests: []string{manifestFile},
 	Describe:  describe,
+	Tools:     tools,
 	Programs:  []string{"php", "heroku-php-apache2", "heroku-php-nginx"},
 }
 
@@ -57,7 +58,7 @@ func describe(p *detect.Project) *detect.Description {
 	case p.Has("artisan") && c.requires("laravel/framework"):
 		f = describeLaravel(p, d)
 	case p.Has("bin/console") && c.requires("symfony/framework-bundle"):
-		f = describeSymfony(p, c, d)
+		f = describeSymfony(p, d)
 	}
 
 	wanted := findExtensions(p, c, d)
@@ -65,6 +66,8 @@ func describe(p *detect.Project) *detect.Description {
 	if serves {
 		d.Start = apache
 	}
+
+	useTools(p, c, d)
 
 	assets := p.Assets(true)
 	setup, fallback := installExtensions(p, wanted, version, p.Has(manifestFile))
@@ -155,11 +158,10 @@ var (
 	}
 )
 
-// describeLaravel adds to d what a Laravel project needs: its migration, key, data folders, database and Redis, with
+// describeLaravel adds to d what a Laravel project needs: its key, data folders, database and Redis, with
 // their variables. It returns the variables and build commands for the image.
 func describeLaravel(p *detect.Project, d *detect.Description) framework {
 	d.Summary = append(d.Summary, "Laravel")
-	d.Release = "php artisan migrate --force"
 
 	// The key must have 32 bytes, and a secret has 26.
 	d.Env = map[string]string{"APP_KEY": detect.Secret + "000000"}
@@ -203,15 +205,11 @@ func describeLaravel(p *detect.Project, d *detect.Description) framework {
 	return f
 }
 
-// describeSymfony adds to d what a Symfony project needs: its secret, its Doctrine migration, and the database that
-// .env names. It returns the variables and build commands for the image.
-func describeSymfony(p *detect.Project, c composer, d *detect.Description) framework {
+// describeSymfony adds to d what a Symfony project needs: its secret, and the database that .env names.
+// It returns the variables and build commands for the image.
+func describeSymfony(p *detect.Project, d *detect.Description) framework {
 	d.Summary = append(d.Summary, "Symfony")
 	d.Env = map[string]string{"APP_SECRET": detect.Secret}
-
-	if c.requires("doctrine/doctrine-migrations-bundle") {
-		d.Release = "php bin/console doctrine:migrations:migrate --no-interaction --allow-no-migration"
-	}
 
 	if m := symfonyDatabase.FindStringSubmatch(p.Code(".env")); m != nil {
 		if service, known := databaseSchemes[m[1]]; known {

@@ -39,7 +39,8 @@ func (p *project) findDjango() bool {
 	}
 
 	p.desc.Summary = append(p.desc.Summary, "Django")
-	p.desc.Release = p.djangoMigrateCommand(manage, search(djangoModel))
+	p.manage = manage
+	p.djangoMigration = p.djangoMigrateCommand(manage, search(djangoModel))
 
 	servesStatic := p.usesLibrary("whitenoise", "django-heroku")
 	switch wsgi := search(wsgiSetting); {
@@ -61,7 +62,7 @@ func (p *project) findDjango() bool {
 			"gunicorn serves no static files, such as the styles of the admin pages; add whitenoise for them")
 	}
 
-	p.allowHosts(search(hostsSetting))
+	p.AboutProgram(func() { p.allowHosts(search(hostsSetting)) })
 
 	if roots := search(staticRoot); len(roots) > 0 && len(search(staticApp)) > 0 {
 		call := buildTimeManageCommand(manage, search(requiredVariable))

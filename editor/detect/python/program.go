@@ -225,8 +225,9 @@ func (p *project) findAppTargets(created []detect.Match) (targets []string) {
 func (p *project) importNameOf(file string) (dir, module string) {
 	dir = path.Dir(file)
 	ownImport := regexp.MustCompile(`(?m)^(?:from|import) +(?:\.|` + regexp.QuoteMeta(path.Base(dir)) + `\b)`)
-	importsOwnPackage := dir != "." && ownImport.MatchString(p.Text(file))
-	if importsOwnPackage && !p.Has(dir+"/__init__.py") && !p.Has(dir+"/"+path.Base(dir)+".py") {
+	// The name __main__ belongs to the server, so that file can only be imported with the name of its folder.
+	isInPackage := dir != "." && (path.Base(file) == "__main__.py" || ownImport.MatchString(p.Text(file)))
+	if isInPackage && !p.Has(dir+"/__init__.py") && !p.Has(dir+"/"+path.Base(dir)+".py") {
 		dir = path.Dir(dir) // a package without __init__.py
 	}
 

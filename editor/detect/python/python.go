@@ -17,6 +17,7 @@ var Language = detect.Language{
 	Name:      "Python",
 	Programs:  programs,
 	Describe:  describe,
+	Tools:     tools,
 	Manifests: []string{"requirements.txt", pyproject, pipfile, "requirements/*.txt", "requirement*.txt", "setup.py"},
 }
 
@@ -25,6 +26,7 @@ var Scripts = detect.Language{
 	Name:      "Python",
 	Programs:  programs,
 	Describe:  describe,
+	Tools:     tools,
 	Manifests: []string{"*.py"},
 	Weak:      true,
 }
@@ -48,8 +50,10 @@ type project struct {
 	developmentSteps detect.Step
 	// prepareCommands run once the source has been copied.
 	prepareCommands []string
-	// createsTables is set if the release command calls tablesScript.
-	createsTables bool
+	// manage is Django's manage.py, and djangoMigration the command that migrates its project.
+	manage, djangoMigration string
+	// application is the application object of another framework, as FLASK_APP names it.
+	application string
 }
 
 // describe returns the description of a Python project: its version and installer, its program, the services that it
@@ -68,6 +72,7 @@ func describe(files *detect.Project) *detect.Description {
 	p.findProgram(m)
 	p.addMissingLibraries()
 	p.proposeServices()
+	p.useTools()
 	p.readPydanticSettings()
 	p.desc.Installs = len(p.libraries)+len(p.addedLibraries) > 0 ||
 		p.installer.projectCommand != "" || p.installer.needsSource

@@ -8,6 +8,8 @@ import (
 
 func TestProjects(t *testing.T) { detecttest.Run(t, Language, Scripts) }
 
+func TestTools(t *testing.T) { detecttest.RunTools(t, Language) }
+
 func FuzzProjects(f *testing.F) { detecttest.Fuzz(f, Language, Scripts) }
 
 func TestRangesAreEvaluatedAsAWhole(t *testing.T) {

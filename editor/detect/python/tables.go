@@ -18,8 +18,8 @@ var (
 	alchemyModel = regexp.MustCompile(`\bdb\.Model\b`)
 )
 
-// findTableSetup sets the command that creates the tables of an application. The application is an object in file, and
-// creator is the file that creates it.
+// findTableSetup sets the command that creates the tables of an application, unless a migration tool replaces it. The
+// application is an object in file, and creator is the file that creates it.
 func (p *project) findTableSetup(file, object, creator string) {
 	app := file
 
@@ -33,20 +33,17 @@ func (p *project) findTableSetup(file, object, creator string) {
 	createsTablesAtStart := callsCreateAll &&
 		(len(p.Commands()) == 0 || strings.Contains(mainGuard.Split(code, 2)[0], "create_all("))
 
+	// In such a project, only manage.py registers Flask-Migrate.
+	p.application = app
+	if !strings.Contains(code, "Migrate") && strings.Contains(p.Code("manage.py"), "Migrate(app") {
+		p.application = "manage.py"
+	}
+
 	switch {
-	case p.usesLibrary("flask-migrate") && p.Has("migrations/env.py"):
-		// In such a project, only manage.py registers the extension.
-		if !strings.Contains(code, "Migrate") && strings.Contains(p.Code("manage.py"), "Migrate(app") {
-			app = "manage.py"
-		}
-		p.desc.Release = detect.Line("FLASK_APP=%s flask db upgrade", app)
-	case p.usesLibrary("alembic") && p.Has("alembic.ini"):
-		p.desc.Release = "alembic upgrade head"
 	case createsTablesAtStart || unguardedRun.MatchString(code):
 		// The program creates its tables itself, or importing it would start its server.
 	case p.usesLibrary("flask-sqlalchemy") && len(p.Search(alchemyModel, ".py")) > 0:
 		p.desc.Release = detect.Line("python %s %s", tablesScript, app)
-		p.createsTables = true
 	default:
 		scripts := p.Glob("*.py")
 		if found := p.Search(setupCommand, ".py"); len(found) > 0 {
@@ -64,7 +61,7 @@ const tablesScript = "/home/" + detect.AppUser + "/create_tables.py"
 // writeTablesScript returns the step that writes tablesScript. Before Flask-SQLAlchemy 3, the extension is a state
 // object whose field db holds the database.
 func (p *project) writeTablesScript() detect.Step {
-	return detect.If(p.createsTables && p.Processes[detect.ReleaseProcess] == "",
+	return detect.If(strings.Contains(p.desc.Release, tablesScript) && p.Processes[detect.ReleaseProcess] == "",
 		detect.Comment("The project has no migrations. This creates missing tables, and changes no others."),
 		detect.WriteFile(tablesScript,
 			"import sys, flask.cli",

@@ -35,19 +35,11 @@ func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets d
 	d.Start = "bundle exec rails server -b 0.0.0.0 -p $PORT"
 	d.Env = map[string]string{"SECRET_KEY_BASE": detect.Secret}
 
-	if major, _, _ := strings.Cut(b.locked["railties"], "."); p.HasDir("db") || p.Has(databaseFile) {
-		// db:prepare came with Rails 6. It loads the schema and the seeds into a new database.
-		d.Release = "bundle exec rake db:prepare"
-		if len(major) == 1 && major < "6" {
-			d.Release = "bundle exec rake db:migrate"
-		}
-	}
-
 	if p.Has("config/storage.yml") || strings.Contains(p.Code(databaseFile), "storage/") {
 		d.Data = append(d.Data, "storage/")
 	}
 
-	checkSettings(p, b)
+	p.AboutProgram(func() { checkSettings(p) })
 
 	var precompile string
 	_, isAPI := findEnabledOption(p, "api_only")
@@ -61,7 +53,7 @@ func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets d
 }
 
 // checkSettings adds findings for the settings that expect more than a lab has.
-func checkSettings(p *detect.Project, b bundle) {
+func checkSettings(p *detect.Project) {
 	const fix = `make it depend on a variable, such as: ENV["HTTPS"].present?`
 	if at, assumes := findEnabledOption(p, "assume_ssl"); assumes {
 		p.Note(at, "Rails takes each request for HTTPS, so over HTTP its forms and redirects fail; "+fix)
@@ -74,15 +66,5 @@ func checkSettings(p *detect.Project, b bundle) {
 		p.Warn(at, "Rails does not start or compile its assets without its key; remove this line, and "+key)
 	} else if name := p.First("config/credentials/production.yml.enc", "config/credentials.yml.enc"); name != "" {
 		p.Note(detect.Place{File: name}, "these credentials are empty without their key; if they are used, "+key)
-	}
-
-	for _, worker := range [][2]string{
-		{"sidekiq", "sidekiq"}, {"solid_queue", "rake solid_queue:start"}, {"good_job", "good_job start"},
-	} {
-		if b.declaresGem(worker[0]) && len(p.Processes) == 0 {
-			p.Note(b.direct[worker[0]],
-				"nothing runs the jobs; for that, write a Procfile with web and the line: worker: bundle exec %s",
-				worker[1])
-		}
 	}
 }

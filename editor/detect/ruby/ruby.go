@@ -14,6 +14,7 @@ var Language = detect.Language{
 	Name:      "Ruby",
 	Manifests: []string{gemfile},
 	Describe:  describe,
+	Tools:     tools,
 	Programs:  []string{"bundle", "ruby", "rails", "rake", "rackup", "puma"},
 }
 
@@ -37,6 +38,7 @@ func describe(p *detect.Project) *detect.Description {
 	}
 
 	proposeServices(p, b, d)
+	useTools(p, b, d)
 
 	build, run := b.debianPackages(p)
 	fallback := []string{"ruby", "ruby-dev", "ruby-bundler"}

@@ -39,6 +39,24 @@ var Language = detect.Language{
 	},
 }
 
+// OnlyFolder is the language of projects that have their pages in one folder with an unusual name, and no program.
+var OnlyFolder = detect.Language{
+	Name:      Language.Name,
+	Manifests: []string{anyIndex},
+	Weak:      true,
+	Matches: func(p *detect.Project) bool {
+		return len(p.Glob(anyIndex)) == 1 && !slices.ContainsFunc(p.Files, programFile.MatchString)
+	},
+	Describe: func(p *detect.Project) *detect.Description {
+		return Site{Dir: path.Dir(p.Manifest)}.Describe(p)
+	},
+}
+
+const anyIndex = "*/index.html"
+
+// programFile matches the files of a program or of a build, whose index.html is only a template.
+var programFile = regexp.MustCompile(`(^|/)(package\.json|Dockerfile)$|\.(py|go|rb|php|java|kt|rs|exs?|cs)$`)
+
 // Folder returns the folder that contains the pages of a project, or "" if there is none.
 func Folder(p *detect.Project) string {
 	switch root, at := Root(p); {
