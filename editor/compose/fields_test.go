@@ -2,7 +2,6 @@ package compose
 
 import (
 	"fmt"
-	"os"
 	"reflect"
 	"strings"
 	"testing"
@@ -166,25 +165,5 @@ func TestFreshTable(t *testing.T) {
 		row(key, serviceTreatments[key])
 	}
 
-	const path, begin, end = "../../docs/reference/compose-keys.md",
-		"<!-- generated: make generate -->\n", "<!-- end -->\n"
-	data, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	before, rest, found := strings.Cut(string(data), begin)
-	_, after, closed := strings.Cut(rest, end)
-	if !found || !closed {
-		t.Fatalf("%s has no table between %q and %q", path, begin, end)
-	}
-
-	fresh := before + begin + b.String() + end + after
-	if golden.Updating() {
-		if err := os.WriteFile(path, []byte(fresh), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	} else if fresh != string(data) {
-		t.Error("the table of docs/reference/compose-keys.md is not that of the program; make generate writes it again")
-	}
+	golden.Section(t, "../../docs/reference/compose-keys.md", b.String())
 }
