@@ -189,7 +189,7 @@ func (c *conversion) bindServices(p *program, base *types.ServiceConfig) error {
 			base.Environment[name] = new(fillPlaceholders(variables[name]))
 		}
 
-		if need.Schema != "" {
+		if need.Schema != "" && !c.serverAppliesMigrations(p, b) {
 			text, err := need.SchemaDockerfile(p.Project.Debian)
 			if err != nil {
 				return err

@@ -2,8 +2,10 @@ package compose
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
 
@@ -45,6 +47,26 @@ func (c *conversion) configureDetected(p *program, s *types.ServiceConfig, proc 
 	if p.SkipsEntrypoint {
 		s.Entrypoint = []string{}
 	}
+}
+
+// serverAppliesMigrations reports whether the database of the Compose file loads the program's migrations when it is
+// created, and adds a finding if so. The detection of a part cannot see that file.
+func (c *conversion) serverAppliesMigrations(p *program, b Binding) bool {
+	if !b.HasMigrations() {
+		return false
+	}
+
+	dir := filepath.Join(p.dir, b.Schema)
+	for _, v := range c.project.Services[b.Server].Volumes {
+		_, isMigration := detect.CutDir(filepath.ToSlash(v.Source), filepath.ToSlash(dir))
+		if isMigration && strings.HasPrefix(v.Target, "/docker-entrypoint-initdb.d") {
+			c.note(b.Server, Changed, "", "it only loads %s into a new database, so later files are not applied; "+
+				"to apply them, write into a Procfile: release: COMMAND", p.Part.Path(b.Schema))
+			return true
+		}
+	}
+
+	return false
 }
 
 // schedulerLines returns the lines of the rollout file that keep each scheduler from running twice.

@@ -1,6 +1,7 @@
 package detect
 
 import (
+	"cmp"
 	_ "embed"
 	"maps"
 	"path"
@@ -29,8 +30,15 @@ var sqlTools = []sqlTool{
 	{"tern", `---- create above / drop below`, `\bmigrate\.NewMigrator`},
 	{"Postgrator", "", `new Postgrator\(`},
 	{"Flyway", "", `Flyway\.configure\(`},
-	{"plain SQL", `--+ *(down|rollback)( migration)?[ :-]*$`, `go:embed .*\.sql|postgres-migrations`},
+	{"plain SQL", "", `go:embed .*\.sql|postgres-migrations`},
 }
+
+// Files without a tool mark their sections with plain comments. plainDownMarker only counts after upMarker, because
+// it also heads the notes on how to undo a file by hand.
+const (
+	upMarker        = `^ *--+ *(([+][a-z]+ +|migrate:)up.*|up( migration)?[ :-]*)$`
+	plainDownMarker = `^ *--+ *(down|rollback)( migration)?[ :-]*$`
+)
 
 // joinSQLTools returns a pattern that matches what one field of any entry of sqlTools matches.
 func joinSQLTools(field func(sqlTool) string) string {
@@ -73,8 +81,16 @@ func (p *Project) findMigrationFolder(s Service) string {
 		folders[m[1]] = folders[m[1]] || (createTable.MatchString(p.Code(name)) && !isForeign)
 	}
 
-	maps.DeleteFunc(folders, func(_ string, createsTables bool) bool { return !createsTables })
-	names := slices.Sorted(maps.Keys(folders))
+	var names []string
+	for _, dir := range slices.Sorted(maps.Keys(folders)) {
+		if folders[dir] {
+			names = append(names, dir)
+		} else if path.Base(dir) == "migrations" {
+			p.Note(Place{File: dir}, "these SQL files are not applied, because they create no tables in this database; "+
+				"to apply them, write into a Procfile: release: COMMAND")
+		}
+	}
+
 	if len(names) == 0 {
 		return ""
 	}
@@ -128,6 +144,7 @@ func (p *Project) findSQLFiles(d *Description, s Service) string {
 		case p.EarlierModel:
 			p.Note(Place{File: dir}, "nothing applies these migrations; to add a job for them, run roboconf init --reset")
 		default:
+			p.noteUnnumberedFiles(dir)
 			return dir + "/"
 		}
 
@@ -142,6 +159,16 @@ func (p *Project) findSQLFiles(d *Description, s Service) string {
 	}
 
 	return p.findSchema(s)
+}
+
+// noteUnnumberedFiles adds a finding for each SQL file in a folder of migrations that SchemaProcess does not apply.
+func (p *Project) noteUnnumberedFiles(dir string) {
+	for _, name := range p.filesBelow(dir) {
+		isBeside := path.Dir(name) == dir && path.Ext(name) == ".sql"
+		if isBeside && !numberedSQL.MatchString(name) && !seedSQL.MatchString(name) {
+			p.Note(Place{File: name}, "it is not applied, because its name does not begin with a number")
+		}
+	}
 }
 
 // noteSeedFile adds a finding for an SQL file with seed data that SchemaProcess does not load.
@@ -169,8 +196,10 @@ func (n Need) migrationsDockerfile(r debian.Release) (string, error) {
 		Line("history=%s", c.historyTable),
 		Line("list_tables=%s", c.listTables),
 		Line("down_marker=%s", "^ *("+joinSQLTools(func(t sqlTool) string { return t.downMarker })+")"),
+		Line("up_marker=%s", upMarker),
+		Line("plain_down=%s", plainDownMarker),
 		Line("skipped=%s", databaseStatements+accountStatements),
-		Line("rewrite=%s", c.sedScript),
+		Line("rewrite=%s", cmp.Or(c.migrationSedScript, c.sedScript)),
 	}
 
 	_, body, _ := strings.Cut(migrateScript, "\n\n") // the head only describes these variables

@@ -15,7 +15,7 @@ func TestEachSQLToolHasAnExample(t *testing.T) {
 		"tern":           {"001_birds.sql", "---- create above / drop below ----", `migrate.NewMigrator(ctx, conn, table)`},
 		"Postgrator":     {"001.do.birds.sql", "", `new Postgrator(options)`},
 		"Flyway":         {"V1__birds.sql", "", `Flyway.configure().load()`},
-		"plain SQL":      {"2026-01-01_birds/up.sql", "-- Down Migration", `//go:embed */*.sql`},
+		"plain SQL":      {"2026-01-01_birds/up.sql", "", `//go:embed */*.sql`},
 	}
 
 	for _, tool := range sqlTools {

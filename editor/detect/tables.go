@@ -145,6 +145,8 @@ type sqlClient struct {
 
 	// plainCommand is like command, but begins no transaction.
 	plainCommand string
+	// migrationSedScript replaces sedScript for migrations, unless it is "".
+	migrationSedScript string
 	// listTables is the query for the names of all tables, and historyTable records the applied migrations.
 	listTables, historyTable string
 }
@@ -163,6 +165,8 @@ var sqlClients = map[Service]sqlClient{
 		plainCommand:  "psql -qtA -v ON_ERROR_STOP=1",
 		listTables:    "SELECT relname FROM pg_stat_user_tables",
 		historyTable:  "public.roboconf_migrations",
+
+		migrationSedScript: `/^\\c(onnect)? |^SET transaction_timeout/d`,
 	},
 	MariaDB: {
 		debianPackage: "mariadb-client-core",

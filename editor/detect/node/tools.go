@@ -76,7 +76,9 @@ var toolTable = []detect.Tool{
 			"For those, commit migrations: npx prisma migrate dev",
 	},
 	{
-		Name: "Drizzle without migrations", Libraries: "drizzle-kit", Files: "drizzle.config.*s", Command: "drizzle-kit push",
+		Name: "Drizzle without migrations", Libraries: "drizzle-kit", Files: "drizzle.config.*s",
+		// drizzle-kit also exits with 0 after an error or an unanswered question, so only its output shows a success.
+		Command: `drizzle-kit push | awk '1; /Changes applied|No changes detected/ { ok = 1 } END { exit !ok }'`,
 		Caveat: "there are no migrations, so drizzle-kit push creates the tables; it does not rename columns or delete data. " +
 			"For that, commit migrations: npx drizzle-kit generate",
 	},
