@@ -40,7 +40,7 @@ ALL := ./tui ./cmd/roboconf ./simulator/... ./runtime/... ./...
 # SAMPLED are the packages in which -short selects a fixed sample of the cases.
 SAMPLED = $(addprefix ./,$(sort $(dir $(shell git grep -l -e 'testing\.Short()' -e 'seed\.Sample' -- '*_test.go' ':!e2e' ':!internal/testing/archtest'))))
 # DOCUMENTED are the packages whose tests named Fresh hold a generated document.
-DOCUMENTED := ./cmd/roboconf ./editor/compose ./internal/testing/archtest ./internal/config/targetkeys ./runtime/api ./simulator/scenario ./tui
+DOCUMENTED := ./cmd/roboconf ./editor/compose ./editor/detect/all ./internal/testing/archtest ./internal/config/targetkeys ./runtime/api ./simulator/scenario ./tui
 # CATALOGUE has the table of findings, which the documents are made from.
 CATALOGUE := ./model/diag
 

@@ -24,14 +24,8 @@ var notInFileName = regexp.MustCompile(`[^a-z0-9]+`)
 func RunTools(t *testing.T, l detect.Language) {
 	var all strings.Builder
 	for n, tool := range l.Tools {
-		name := notInFileName.ReplaceAllString(strings.ToLower(tool.Name), "-")
-		example, err := os.ReadFile("testdata/tools/" + name + ".txtar")
-		if err != nil {
-			t.Errorf("the entry %s has no example: %v", tool.Name, err)
-			continue
-		}
-
-		describe := func(c detect.Choices) string { return Processes([]detect.Language{l}, string(example), c) }
+		example := Example(t, ".", tool)
+		describe := func(c detect.Choices) string { return Processes([]detect.Language{l}, example, c) }
 		with := describe(detect.Choices{})
 		earlier := describe(detect.Choices{EarlierModel: true})
 		fmt.Fprintf(&all, "== %s\n%s\n", tool.Name, with)
@@ -49,6 +43,17 @@ func RunTools(t *testing.T, l detect.Language) {
 	}
 
 	golden.Equal(t, "tools.golden", []byte(all.String()))
+}
+
+// Example returns the example of an entry in the txtar format. dir is the folder of its language's package.
+func Example(t *testing.T, dir string, tool detect.Tool) string {
+	name := notInFileName.ReplaceAllString(strings.ToLower(tool.Name), "-")
+	example, err := os.ReadFile(dir + "/testdata/tools/" + name + ".txtar")
+	if err != nil {
+		t.Fatalf("the entry %s has no example: %v", tool.Name, err)
+	}
+
+	return string(example)
 }
 
 // processLines returns a result of Processes without its findings.
