@@ -257,6 +257,11 @@ func checkedApplicationName(source string) (string, error) {
 func (p *planner) makePlan(
 	ctx context.Context, t *template.Template, app managerd.App, files release.Choice,
 ) (Plan, error) {
+	t, originNotes, err := p.withOrigins(ctx, t, app, files)
+	if err != nil {
+		return Plan{}, err
+	}
+
 	t, selected, err := p.selectServices(ctx, t, app, files)
 	if err != nil {
 		return Plan{}, err
@@ -332,7 +337,7 @@ func (p *planner) makePlan(
 	p.addGeneralNotes(&c)
 	c.Notes = append(c.Notes, p.hostExposureNotes(ctx, &c)...)
 	c.Notes = slices.Concat(c.Notes, p.findLosses(ctx, &c, files, found), overlaps.notesFor(c),
-		closedPortNotes(c, p.Source), settingNotes)
+		closedPortNotes(c, p.Source), settingNotes, originNotes)
 	c.fillsVolumes = p.movesFilesIntoVolumes(c, found)
 
 	return c, err
@@ -430,7 +435,7 @@ func (p *planner) digestContext(targets []template.Target) string {
 
 	text := fmt.Sprintf("%q %q %q", domain, p.Machines, p.Recipes)
 	for _, t := range targets {
-		text += fmt.Sprintf(" %q %q %t", t.Component, t.Text, t.Default)
+		text += fmt.Sprintf(" %q %q %t", t.Component, withoutOrigins(t.Text), t.Default)
 	}
 
 	if p.Environment != "" {

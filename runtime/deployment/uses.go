@@ -207,6 +207,10 @@ func (s *Running) permittedProperties(m manager.Machine) (map[string]string, err
 		own[key] = "true"
 	}
 
+	if s.Environment == "" {
+		trustBalancer(own)
+	}
+
 	m.Properties = own
 	return s.confineToServer(s.provider.Properties(m, s.opt.Agent)), err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
@@ -33,6 +34,8 @@ type PortPlan struct {
 	Refusals []PortRefusal
 	Held     map[string][]uint16 // the ports of the existing machines, by path
 	Keep     func() error        // stores these ports for the machines; nil if there are none
+	// Chosen holds the ports that the machines of the query get, by path.
+	Chosen map[string][]model.PublishedPort
 }
 
 // PortRefusal says why a machine does not get a port.

@@ -45,7 +45,9 @@ func (p *Provider) PlanPorts(ctx context.Context, q platform.PortQuery) (plan pl
 		return plan, err
 	}
 
+	plan.Chosen = map[string][]model.PublishedPort{}
 	for i, c := range choices {
+		plan.Chosen[c.Path] = append(plan.Chosen[c.Path], c.WithHostPort(c.Port))
 		choices[i].Movable = q.Free
 		if c.Port == 0 {
 			plan.Refusals = append(plan.Refusals, platform.PortRefusal{Path: c.Path, Reason: c.Refusal()})

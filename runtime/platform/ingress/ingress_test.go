@@ -6,12 +6,14 @@ import (
 	"maps"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agentd/upstream"
 	"github.com/roboconf/workbench/runtime/api"
@@ -38,6 +40,10 @@ func templateOf(t *testing.T, services string) *template.Template {
 		}
 		if name == "App" {
 			recipe = "build = .\nenv.ALLOWED_HOSTS = 127.0.0.1 localhost\nenv.DB_PASSWORD = x\nenv.TOKEN = ${TOKEN}"
+		}
+
+		if value := map[string]string{"Shop": "{{ROBOCONF_PUBLIC_URL}}", "Blog": "{{ROBOCONF_PUBLIC_HOSTS}}"}[name]; value != "" {
+			recipe += "\nenv.PUBLIC = " + value
 		}
 
 		files["graph/"+name+"/recipe.properties"] = recipe
@@ -111,6 +117,36 @@ func TestOnlyNamedPortsArePublic(t *testing.T) {
 
 	if !maps.Equal(p, want) {
 		t.Errorf("got %q", p)
+	}
+}
+
+func TestOnlyThoseWhoAskGetTheOrigins(t *testing.T) {
+	files := templateOf(t, "Shop 9229:9229; Blog 9229:9229; Front 8000-8099:80 Shop")
+	path, port := Entrance(files)
+	if path != "/front" || !slices.Equal(URLVariables(files), []string{"PUBLIC"}) {
+		t.Fatalf("the entrance is %q, for %v", path, URLVariables(files))
+	}
+
+	port.Host = 8003
+	with := WithOrigins(files, LocalOrigins(port), LocalOrigins(model.PublishedPort{}))
+	for machine, want := range map[string]string{
+		"ShopVM":  "http://127.0.0.1:8003,http://localhost:8003",
+		"BlogVM":  "http://127.0.0.1,http://localhost",
+		"FrontVM": "",
+	} {
+		if got := template.InheritedTarget(with.App.Graph, with.Targets, machine).Properties()[OriginsKey]; got != want {
+			t.Errorf("%s gets %q", machine, got)
+		}
+	}
+
+	configured := files.WithVariables(config.Variables{{Component: "Shop", Name: "PUBLIC"}: "https://own.test"})
+	if names := URLVariables(configured); names != nil {
+		t.Errorf("%v is set by the user, and still waits for the address", names)
+	}
+
+	got := slices.Concat(Settings{Names: []string{"a.test", "b.test"}}.Origins("host"), Settings{}.Origins("host"))
+	if !slices.Equal(got, []string{"https://a.test", "https://b.test", "http://host"}) {
+		t.Errorf("the origins on a server are %v", got)
 	}
 }
 

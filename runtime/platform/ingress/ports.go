@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
 // webKey is the property of a machine that holds the port for visitors.
@@ -186,7 +187,7 @@ func (s Settings) Confine(properties map[string]string, gateway netip.Addr) {
 
 	// Gunicorn and uvicorn read this variable. Without https as its scheme, Django refuses the Origin of every form.
 	if !hasPublicPort {
-		set("FORWARDED_ALLOW_IPS", "*")
+		set(program.ForwardedVariable, "*")
 	}
 }
 

@@ -41,7 +41,9 @@ func (p Program) references(variable, value string) (tags []model.VariableTag) {
 // UsesOwnVariables reports whether a variable of the program refers to one of those that describe the instance itself,
 // such as ROBOCONF_INSTANCE_PATH.
 func (p Program) UsesOwnVariables() bool {
-	isOwn := func(tag model.VariableTag) bool { return strings.HasPrefix(tag.Name, "ROBOCONF_") }
+	isOwn := func(tag model.VariableTag) bool {
+		return strings.HasPrefix(tag.Name, "ROBOCONF_") && !slices.Contains(publicTags, tag.Name)
+	}
 
 	return slices.ContainsFunc(p.Env, func(variable string) bool {
 		name, value, _ := strings.Cut(variable, "=")
@@ -77,9 +79,19 @@ func (p Program) Environ(machine []string, home string, instance func(name strin
 		vars["TERM"] = "xterm"
 	}
 
+	public := p.publicValues(machine)
+	lookUp := func(name string) (string, bool) {
+		if value, isPublic := public[name]; isPublic {
+			return value, true
+		}
+		return instance(name)
+	}
+
 	for _, v := range p.Env {
 		name, value, _ := strings.Cut(v, "=")
-		vars[name] = p.expandReferences(name, value, instance)
+		if value, applies := p.applyPublic(name, value, public); applies {
+			vars[name] = p.expandReferences(name, value, lookUp)
+		}
 	}
 
 	for _, name := range p.Unset {
@@ -140,7 +152,7 @@ func EnvOf(machine []string) []string {
 	p, _ := Decode(value) // the agent reports a damaged value
 	return slices.DeleteFunc(p.Env, func(variable string) bool {
 		name, value, _ := strings.Cut(variable, "=")
-		return len(p.references(name, value)) > 0
+		return len(p.references(name, value)) > 0 || proxiedSection.MatchString(value)
 	})
 }
 
