@@ -199,7 +199,7 @@ func (b binder) bind(name string) error {
 	for _, path := range b.providers(b.graph().Component(name)) {
 		if model.Parent(path) == b.server {
 			b.note("%s has the binding %s already", name, path)
-			return b.addImport(name)
+			return b.connect(name, path)
 		}
 
 		if err := b.unbind(path, b.graph().Component(name)); err != nil {
@@ -226,6 +226,14 @@ func (b binder) bind(name string) error {
 	}
 
 	b.note("%s gets %s from %s/%s", name, b.prefixes[0], b.server, instance)
+	return b.connect(name, b.server+"/"+instance)
+}
+
+// connect makes the named component use the binding at path.
+func (b binder) connect(name, path string) error {
+	if err := b.provideDatabases(path, name); err != nil {
+		return err
+	}
 	return b.addImport(name)
 }
 

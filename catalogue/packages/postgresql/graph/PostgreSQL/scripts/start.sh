@@ -30,11 +30,16 @@ if [[ ! -d $PGDATA ]]; then
 	adopt_data
 fi
 
+# In a lab, accounts may create databases, for which their tools connect to the database postgres.
+access='REVOKE CONNECT ON DATABASE postgres FROM "roboconf:accounts"'
+if [[ ${ROBOCONF_LAB-} == true ]]; then access='GRANT CONNECT ON DATABASE postgres TO "roboconf:accounts"'; fi
+
 # Each binding that still exists starts after the server, and creates its account again.
-pg postgres --single -j -c exit_on_error=on -c log_checkpoints=off postgres >/dev/null <<-'SQL'
-	DO $$ DECLARE account regrole; BEGIN
+pg postgres --single -j -c exit_on_error=on -c log_checkpoints=off postgres >/dev/null <<-SQL
+	DO \$\$ DECLARE account regrole; BEGIN
+		$access;
 		FOR account IN SELECT member FROM pg_auth_members WHERE roleid = '"roboconf:accounts"'::regrole LOOP
 			EXECUTE format('ALTER ROLE %s NOLOGIN PASSWORD NULL', account);
 		END LOOP;
-	END $$;
+	END \$\$;
 SQL

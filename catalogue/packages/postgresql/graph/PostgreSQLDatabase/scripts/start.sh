@@ -3,6 +3,7 @@
 source "${0%/*}/lib/postgresql.sh"
 
 require_name database 'template[01]'
+require_more_databases
 claim_account 'pg_.*|public|none'
 cancel_move
 remove_account "$user"
@@ -13,4 +14,17 @@ sql -v user="$user" -v owner="$database:owner" <<-'END'
 	CREATE ROLE :"user" LOGIN PASSWORD :'password' IN ROLE "roboconf:accounts", :"owner";
 	ALTER ROLE :"user" SET role = :'owner';
 	COMMIT;
+END
+
+for name in "${more[@]}"; do
+	create_database "$name" "$name:owner"
+	sql -v owner="$database:owner" -v other="$name:owner" <<<'GRANT :"other" TO :"owner"'
+done
+
+# Test runners and Prisma create databases of their own. Only a lab allows that.
+right=NOCREATEDB
+if [[ ${ROBOCONF_LAB-} == true ]]; then right=CREATEDB; fi
+sql -v owner="$database:owner" -v right="$right" <<-'END'
+	SELECT format('ALTER ROLE %I %s', rolname, :'right') FROM pg_roles
+		WHERE rolname = :'owner' AND rolcreatedb <> (:'right' = 'CREATEDB') \gexec
 END

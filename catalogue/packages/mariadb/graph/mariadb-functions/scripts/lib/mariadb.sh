@@ -19,6 +19,20 @@ sql() { client mariadb --batch --skip-column-names --loose-skip-print-query-on-e
 
 create_database() { sql <<<"CREATE DATABASE IF NOT EXISTS \`$1\` CHARACTER SET utf8mb4"; }
 
+# require_more_databases sets the array more to the other databases of a binding, whose suffixes are in more_databases.
+require_more_databases() {
+	local suffix suffixes another
+	more=()
+	read -ra suffixes <<<"${more_databases-}"
+	for suffix in "${suffixes[@]}"; do
+		another=${database}_$suffix
+		[[ $another =~ ^[A-Za-z0-9_-]{1,50}$ ]] ||
+			fail "more_databases of $ROBOCONF_INSTANCE_PATH gives the name \"$another\", but a name has at most 50" \
+				"letters, digits, _ and -"
+		more+=("$another")
+	done
+}
+
 # remove_account USER drops the account of a binding, and ends its connections.
 remove_account() {
 	local found

@@ -35,6 +35,20 @@ create_database() {
 	END
 }
 
+# require_more_databases sets the array more to the other databases of a binding, whose suffixes are in more_databases.
+require_more_databases() {
+	local suffix suffixes another
+	more=()
+	read -ra suffixes <<<"${more_databases-}"
+	for suffix in "${suffixes[@]}"; do
+		another=${database}_$suffix
+		[[ $another =~ ^[A-Za-z0-9_-]{1,50}$ ]] ||
+			fail "more_databases of $ROBOCONF_INSTANCE_PATH gives the name \"$another\", but a name has at most 50" \
+				"letters, digits, _ and -"
+		more+=("$another")
+	done
+}
+
 drop_database() { sql -v name="$1" <<<'DROP DATABASE IF EXISTS :"name" WITH (FORCE)'; }
 
 # remove_account USER drops the account of a binding, as the manual says in 22.4, Dropping Roles.

@@ -29,6 +29,8 @@ if step == "intrude":
     refused("SELECT 1", user="postgres")
     refused("SELECT 1", password="wrong")
     refused(f'SET ROLE "{other}:owner"')
+    if run("SELECT rolname FROM pg_roles WHERE rolcreatedb AND pg_has_role(oid, 'member')"):
+        sys.exit("the account may create databases")
     refused("SELECT pg_read_file('PG_VERSION')")
 elif (text,) not in run("SELECT token FROM tokens"):
     sys.exit("the table lacks the token")
