@@ -33,7 +33,7 @@ type Binding struct {
 const ProgramComponent = "Program"
 
 // setProgramVariables sets the variables of the program's description on the template service. Values from the shell
-// and from .env take precedence.
+// and from .env take precedence, except over the public address.
 func (c *conversion) setProgramVariables(p *program, base *types.ServiceConfig) {
 	for _, name := range sortedKeys(p.Env) {
 		value := escapeDollars(p.Env[name])
@@ -42,6 +42,10 @@ func (c *conversion) setProgramVariables(p *program, base *types.ServiceConfig) 
 		} else {
 			base.Environment[name] = new("${" + name + ":-" + value + "}")
 		}
+	}
+
+	for name, value := range p.Address { // the order does not matter
+		base.Environment[name] = new(c.markAgentTemplate(escapeDollars(value)))
 	}
 }
 

@@ -70,6 +70,9 @@ func (c *conversion) convertBuild(s *service) {
 
 	if s.program != nil {
 		s.setNonEmpty(image.KeyLocalhost, strings.Join(s.program.localhost, ", "))
+		for _, name := range sortedKeys(s.program.Files) {
+			s.setKey(image.KeyFile+name, image.FromText+escapeDollars(s.program.Files[name]))
+		}
 	}
 
 	if s.program != nil && s.program.isGenerated() {

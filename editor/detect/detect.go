@@ -71,6 +71,11 @@ type Description struct {
 	// Env holds variables for all processes that are not part of the image. The user's own values take precedence. See
 	// Secret.
 	Env map[string]string
+	// Address holds the variables that depend on how visitors reach the application. Their values have tags such as
+	// PublicURL. They override .env, which has the addresses of a developer's computer.
+	Address map[string]string
+	// Files holds files that are written into the container before the program starts, by their absolute path.
+	Files map[string]string
 	// Folders lists the folders of a program that is only a part of the project: its own, then those of its libraries.
 	Folders []string
 	// Public lists the public variables that the code reads, see image.IsPublic.
@@ -181,6 +186,7 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 	d.debian = p.Debian
 	p.findSecrets(d)
 	p.readAppJSON(d)
+	p.adaptToProxy(d)
 	p.readAptfile(d)
 	p.avoidRetiredDebian(d)
 	p.provideDotenv(d)

@@ -29,9 +29,13 @@ func Services(languages []Language, p *Project) *Description {
 	p.Apps = nil
 	d.Env = nil
 	p.finalizeNeeds(d)
+	p.adaptToProxy(d)
 
 	return d
 }
+
+// HasOwnImage reports whether the project is built with its own Dockerfile, so that no stage is used.
+func (p *Project) HasOwnImage() bool { return p.hasOwnImage }
 
 // AboutProgram calls check, whose findings are about the program itself. Unlike the findings about the build, they also
 // apply to a project with its own Dockerfile.

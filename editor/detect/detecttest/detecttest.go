@@ -157,6 +157,10 @@ func describeArchive(
 		rest += fmt.Sprintf("env: %s=%s\n", name, d.Env[name])
 	}
 
+	for _, name := range slices.Sorted(maps.Keys(d.Address)) {
+		rest += fmt.Sprintf("address: %s=%s\n", name, d.Address[name])
+	}
+
 	for _, n := range d.Needs {
 		rest += fmt.Sprintf("%s: %s needs %s %v\n", n.At, n.Driver, n.Service, d.Variables[n.Service])
 		if n.Local != nil && n.Local.At.File != "" {

@@ -69,6 +69,10 @@ func describe(p *detect.Project) *detect.Description {
 
 	useTools(p, c, d)
 
+	if serves && !p.EarlierModel {
+		d.Address = map[string]string{proxiedVariable: detect.Proxied}
+	}
+
 	assets := p.Assets(true)
 	setup, fallback := installExtensions(p, wanted, version, p.Has(manifestFile))
 	onlyApache := serves && !slices.ContainsFunc(p.Commands(), func(line string) bool { return line != apache })
@@ -123,6 +127,15 @@ func findDocumentRoot(p *detect.Project) (root string, serves bool) {
 	return "", false
 }
 
+// proxiedVariable is true if only a proxy can reach Apache.
+const proxiedVariable = "APACHE_PROXIED"
+
+// trustProxy gives PHP the scheme and the address of the visitor, whatever its framework.
+var trustProxy = []string{
+	"Define PROXIED_${" + proxiedVariable + "}", "<IfDefine PROXIED_true>",
+	"SetEnvIf X-Forwarded-Proto ^https$ HTTPS=on", "RemoteIPHeader X-Forwarded-For", "</IfDefine>",
+}
+
 // configureApache returns the steps that write Apache's settings. The settings need no root privileges, and are the
 // same for the image and for Debian.
 func configureApache(p *detect.Project, root string) detect.Step {
@@ -144,7 +157,12 @@ func configureApache(p *detect.Project, root string) detect.Step {
 		lines = append(lines, `RedirectMatch 404 ^/(vendor/.*\.php|composer\.(json|lock)|Procfile)|\.(db|sqlite3?)$`)
 	}
 
-	return detect.Steps(detect.Run("a2enmod headers rewrite"), detect.WriteFile(apacheConfig, lines...))
+	if p.EarlierModel {
+		return detect.Steps(detect.Run("a2enmod headers rewrite"), detect.WriteFile(apacheConfig, lines...))
+	}
+
+	return detect.Steps(detect.Run("a2enmod headers remoteip rewrite"), detect.Env(proxiedVariable, "false"),
+		detect.WriteFile(apacheConfig, append(lines, trustProxy...)...))
 }
 
 var (

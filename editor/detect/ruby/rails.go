@@ -39,7 +39,7 @@ func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets d
 		d.Data = append(d.Data, "storage/")
 	}
 
-	p.AboutProgram(func() { checkSettings(p) })
+	p.AboutProgram(func() { checkSettings(p, b) })
 
 	var precompile string
 	_, isAPI := findEnabledOption(p, "api_only")
@@ -53,12 +53,18 @@ func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets d
 }
 
 // checkSettings adds findings for the settings that expect more than a lab has.
-func checkSettings(p *detect.Project) {
+func checkSettings(p *detect.Project, b bundle) {
+	// A new model turns these options off in a lab.
 	const fix = `make it depend on a variable, such as: ENV["HTTPS"].present?`
-	if at, assumes := findEnabledOption(p, "assume_ssl"); assumes {
+	if at, assumes := findEnabledOption(p, "assume_ssl"); assumes && p.EarlierModel {
 		p.Note(at, "Rails takes each request for HTTPS, so over HTTP its forms and redirects fail; "+fix)
-	} else if at, forces := findEnabledOption(p, "force_ssl"); forces {
+	} else if at, forces := findEnabledOption(p, "force_ssl"); forces && p.EarlierModel {
 		p.Warn(at, "Rails redirects each request to HTTPS, which a lab does not serve; "+fix)
+	}
+
+	if p.EarlierModel && b.includesGem("pg", "mysql2", "trilogy") && solidDatabase.MatchString(p.Code(databaseFile)) {
+		p.Note(detect.Place{File: databaseFile}, "earlier versions create only the first of these databases; for the "+
+			"others, run roboconf packages upgrade, then: roboconf add sql --for Program")
 	}
 
 	const key = "give the program RAILS_MASTER_KEY, in a lab by a line in .env"
