@@ -42,27 +42,11 @@ func (p *project) findDjango() bool {
 	p.manage = manage
 	p.djangoMigration = p.djangoMigrateCommand(manage, search(djangoModel))
 
-	servesStatic := p.usesLibrary("whitenoise", "django-heroku")
-	switch wsgi := search(wsgiSetting); {
-	case !servesStatic && len(search(debugOn)) > 0 && !p.usesLibrary("gunicorn"):
-		p.desc.Start = detect.Line("python %s runserver 0.0.0.0:$PORT --noreload", manage)
-		p.noteAboutDefaultStart(manage,
-			"it runs Django's development server, because nothing else would serve its static files; "+
-				"for gunicorn, add it and whitenoise")
-	case len(wsgi) > 0:
-		p.desc.Start = gunicornCommand(wsgi[0].Groups[1]+":"+wsgi[0].Groups[2], dir)
-	default:
-		if files := p.Glob(path.Join(dir, "*/wsgi.py")); len(files) > 0 {
-			p.desc.Start = gunicornCommand(path.Base(path.Dir(files[0]))+".wsgi", dir)
-		}
+	if p.EarlierModel {
+		p.serveDjangoAsBefore(manage, search)
+	} else {
+		p.serveDjango(manage, search)
 	}
-
-	if strings.HasPrefix(p.desc.Start, "gunicorn") && !servesStatic {
-		p.noteAboutDefaultStart(manage,
-			"gunicorn serves no static files, such as the styles of the admin pages; add whitenoise for them")
-	}
-
-	p.AboutProgram(func() { p.allowHosts(search(hostsSetting)) })
 
 	if roots := search(staticRoot); len(roots) > 0 && len(search(staticApp)) > 0 {
 		call := buildTimeManageCommand(manage, search(requiredVariable))
@@ -85,6 +69,65 @@ func (p *project) findDjango() bool {
 	}
 
 	return true
+}
+
+// searchFunc returns the matches of a pattern in the code of one Django project.
+type searchFunc func(pattern *regexp.Regexp) []detect.Match
+
+// serveDjango chooses the server, and adapts the settings to the proxy.
+func (p *project) serveDjango(manage string, search searchFunc) {
+	p.desc.Start = p.wsgiCommand(path.Dir(manage), search)
+	if command := p.asgiCommand(manage, search); command != "" {
+		p.desc.Start = command
+	}
+
+	if p.HasOwnImage() {
+		p.AboutProgram(func() { p.allowHosts(search(hostsSetting)) })
+		return
+	}
+
+	// The settings may refuse to load without their variable for the hosts.
+	if settings := search(hostsSetting); len(settings) > 0 {
+		p.setHostsVariable(settings[0].Groups[1])
+	}
+
+	if p.desc.Start == "" {
+		p.desc.Start = runserverCommand(manage)
+	}
+
+	p.addDjangoHook(search)
+}
+
+// serveDjangoAsBefore chooses the server for the model of an earlier version, whose image must not change.
+func (p *project) serveDjangoAsBefore(manage string, search searchFunc) {
+	p.desc.Start = p.wsgiCommand(path.Dir(manage), search)
+
+	servesStatic := p.usesLibrary("whitenoise", "django-heroku")
+	if !servesStatic && len(search(debugOn)) > 0 && !p.usesLibrary("gunicorn") {
+		p.desc.Start = runserverCommand(manage)
+	}
+
+	if !servesStatic || p.usesLibrary("channels") {
+		p.noteAboutDefaultStart(manage,
+			"a new model would serve static files and WebSockets with a production server; to get one: roboconf init --reset")
+	}
+
+	p.AboutProgram(func() { p.allowHosts(search(hostsSetting)) })
+}
+
+func runserverCommand(manage string) string {
+	return detect.Line("python %s runserver 0.0.0.0:$PORT --noreload", manage)
+}
+
+// wsgiCommand returns the command that serves the WSGI application of the project in dir, or "" if it has none.
+func (p *project) wsgiCommand(dir string, search searchFunc) string {
+	if wsgi := search(wsgiSetting); len(wsgi) > 0 {
+		return gunicornCommand(wsgi[0].Groups[1]+":"+wsgi[0].Groups[2], dir)
+	}
+	if files := p.Glob(path.Join(dir, "*/wsgi.py")); len(files) > 0 {
+		return gunicornCommand(path.Base(path.Dir(files[0]))+".wsgi", dir)
+	}
+	return ""
 }
 
 // commonSettings matches the settings files that apply everywhere, not only in production.
@@ -112,17 +155,29 @@ func (p *project) allowHosts(settings []detect.Match) {
 	value := settings[0].Groups[1]
 	switch {
 	case hostsVariable.MatchString(value):
-		hosts := "127.0.0.1,localhost"
-		if strings.Contains(value, "split(") && !strings.Contains(value, `",")`) && !strings.Contains(value, "',')") {
-			hosts = "127.0.0.1 localhost"
-		}
-		p.desc.Env = map[string]string{hostsVariable.FindStringSubmatch(value)[1]: hosts}
+		p.setHostsVariable(value)
 	case localhost.MatchString(value):
 		p.desc.Host = "localhost"
 		p.Note(at, "ALLOWED_HOSTS lacks 127.0.0.1, so open the page at localhost")
 	case hostList.MatchString(value) && len(settings) == 1:
 		p.Warn(at, "Django refuses the address of a lab; add 127.0.0.1 to ALLOWED_HOSTS")
 	}
+}
+
+// setHostsVariable sets the variable that the given value of ALLOWED_HOSTS reads, if any, to the names of a lab. A
+// server adds its own names to such a list.
+func (p *project) setHostsVariable(value string) {
+	variable := hostsVariable.FindStringSubmatch(value)
+	if variable == nil {
+		return
+	}
+
+	hosts := "127.0.0.1,localhost"
+	if strings.Contains(value, "split(") && !strings.Contains(value, `",")`) && !strings.Contains(value, "',')") {
+		hosts = "127.0.0.1 localhost"
+	}
+
+	p.desc.Env = map[string]string{variable[1]: hosts}
 }
 
 // noteAboutDefaultStart adds a finding about the default start command, unless the user wrote another command.

@@ -148,7 +148,10 @@ func (p *project) findApplication() bool {
 	script := p.Text(file)
 	guard := mainGuard.FindStringIndex(script)
 	setsUpAsScript := guard != nil && setupCall.MatchString(script[guard[1]:]) && runCall.MatchString(script[guard[1]:])
-	if setsUpAsScript || unguardedRun.MatchString(script) {
+	object = p.outermostObject(script, object)
+	if command := p.flaskSocketCommand(script, module+":"+object, dir); command != "" {
+		p.desc.Start = command
+	} else if setsUpAsScript || unguardedRun.MatchString(script) {
 		p.desc.Start = detect.Line("python %s", file)
 		if p.Start == "" && len(p.Processes) == 0 {
 			p.Note(detect.Place{File: file},

@@ -54,6 +54,8 @@ type project struct {
 	manage, djangoMigration string
 	// application is the application object of another framework, as FLASK_APP names it.
 	application string
+	// helperModules writes the modules that adapt Django to its surroundings.
+	helperModules detect.Step
 }
 
 // describe returns the description of a Python project: its version and installer, its program, the services that it
@@ -71,6 +73,7 @@ func describe(files *detect.Project) *detect.Description {
 
 	p.findProgram(m)
 	p.addMissingLibraries()
+	p.addWebSocketLibrary()
 	p.proposeServices()
 	p.useTools()
 	p.readPydanticSettings()
@@ -150,10 +153,12 @@ func (p *project) installSteps() (install, source detect.Step) {
 	finish := detect.Steps(detect.If(len(p.prepareCommands) > 0, detect.BuildVariables()),
 		detect.Run(append([]string{inst.projectCommand}, p.prepareCommands...)...))
 
+	libraries := detect.If(len(lines) > 0, detect.Run(lines...), p.helperModules)
+
 	if inst.needsSource {
-		return detect.Steps(detect.Run(inst.toolCommand), detect.Copy(".", "."), detect.Run(lines...)), finish
+		return detect.Steps(detect.Run(inst.toolCommand), detect.Copy(".", "."), libraries), finish
 	}
 
 	install = detect.Steps(detect.Run(inst.toolCommand), detect.CopyInPlace(inst.files...))
-	return detect.Steps(install, detect.Run(lines...)), detect.Steps(detect.Copy(".", "."), finish)
+	return detect.Steps(install, libraries), detect.Steps(detect.Copy(".", "."), finish)
 }
