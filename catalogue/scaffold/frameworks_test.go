@@ -1,6 +1,9 @@
 package scaffold
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func railsProject(driver string) files {
 	return files{
@@ -38,4 +41,34 @@ func TestThePublicAddressOverridesDotenv(t *testing.T) {
 
 	p.wantIn(p.read(webRecipe), "env.CLIENT_URL = {{ROBOCONF_PUBLIC_URL}}\n")
 	p.wantNotIn(p.read(webRecipe), "env-literal")
+}
+
+func TestABuildGetsAPlaceholderForTheAddress(t *testing.T) {
+	p := initProject(t, files{
+		"package.json": `{"scripts": {"build": "tsc", "start": "node server.js"}}`,
+		"server.js":    "process.env.APP_URL.trim(); process.env.SITE_URL; app.listen(3000)",
+		".env.example": "APP_URL=http://localhost:3000\n",
+	}, InitOptions{})
+
+	p.wantIn(p.read(webRecipe), "env.APP_URL = {{ROBOCONF_PUBLIC_URL}}\n")
+	p.wantIn(p.read("roboconf/Dockerfile"), "ARG APP_URL=https://not-running-during-build.invalid\n")
+	p.wantNotIn(p.read("roboconf/Dockerfile"), "SITE_URL")
+}
+
+func TestTheBalancerSendsTheOriginThatAServerExpects(t *testing.T) {
+	const apart = "\n\n\n\n\n"
+
+	for code, isReplaced := range map[string]bool{
+		"cors({origin: 'http://localhost:5173'})":                                      true,
+		"cors({origin: 'http://localhost:5173'})" + apart + "process.env.CLIENT_URL":   true,
+		"cors({origin: process.env.CLIENT_URL ||\n'http://localhost:5173'})":           false,
+		"cors({origin: process.env.CLIENT_URL})" + apart + "log('http://localhost:5173')": false,
+	} {
+		p := initProject(t, twoServers(files{"api/cors.js": code}), InitOptions{})
+		graph := p.read("roboconf/graph/main.graph")
+
+		if strings.Contains(graph, `allowed_origin = "http://localhost:5173"`) != isReplaced {
+			t.Errorf("for %q, the origin should be replaced: %t\n%s", code, isReplaced, graph)
+		}
+	}
 }

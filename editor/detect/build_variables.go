@@ -75,7 +75,8 @@ func (p *Project) completeVariables(d *Description, preset ...string) {
 	supplied := func(name string) bool {
 		_, hasDefault := d.Env[name]
 		isInProduction := slices.ContainsFunc(production, func(s Setting) bool { return s.Name == name })
-		return hasDefault || addresses[name] != "" || d.setsInImage(name) || (isInProduction && image.IsPublic(name))
+		isAddress := addresses[name] != "" || d.Address[name] != ""
+		return hasDefault || isAddress || d.setsInImage(name) || (isInProduction && image.IsPublic(name))
 	}
 
 	p.generateSecrets(d, reads)
@@ -137,6 +138,10 @@ func (p *Project) placeholders(d *Description, reads []Variable, addresses map[s
 	for _, v := range reads {
 		isMissing := slices.ContainsFunc(d.Missing, func(other Variable) bool { return other.Name == v.Name })
 		value := d.Env[v.Name]
+		if v.Required && d.Address[v.Name] != "" { // otherwise, prerendered pages would prefer it to their default
+			value = withPlaceholderAddress(d.Address[v.Name])
+		}
+
 		isReal := false
 
 		switch {

@@ -39,8 +39,6 @@ type proxyRule struct {
 	ownDockerfile bool
 
 	variables, files map[string]string
-	// secret is a variable with which the library signs sessions, although the code does not name it.
-	secret string
 	// finding is for what cannot be set from outside.
 	finding i18n.Text
 }
@@ -69,20 +67,17 @@ var proxyRules = []proxyRule{
 		name:      "NextAuth",
 		library:   regexp.MustCompile(`"next-auth"`),
 		variables: map[string]string{"NEXTAUTH_URL": PublicURL, "AUTH_TRUST_HOST": "true"},
-		secret:    "NEXTAUTH_SECRET",
 	},
 	{
 		name:      "Auth.js",
 		library:   regexp.MustCompile(`"(@auth/(core|express|sveltekit|qwik|solid-start)|auth-astro)"`),
 		variables: map[string]string{"AUTH_TRUST_HOST": "true"},
-		secret:    "AUTH_SECRET",
 	},
 	{
 		name:      "Better Auth",
 		library:   regexp.MustCompile(`"better-auth"`),
 		when:      regexp.MustCompile(`\bbetterAuth\(`), // a front end only has the client
 		variables: map[string]string{"BETTER_AUTH_URL": PublicURL, "BETTER_AUTH_TRUSTED_ORIGINS": PublicOrigins},
-		secret:    "BETTER_AUTH_SECRET",
 	},
 	{
 		name:    "Astro",
@@ -163,7 +158,7 @@ func (p *Project) adaptToProxy(d *Description) {
 		return
 	}
 
-	wanted := &Description{Address: p.addressVariables(), Files: map[string]string{}}
+	wanted := &Description{Address: p.addressVariables(d), Files: map[string]string{}}
 	for _, rule := range proxyRules {
 		if p.hasOwnImage || !rule.ownDockerfile {
 			p.applyProxyRule(rule, wanted)
@@ -173,12 +168,6 @@ func (p *Project) adaptToProxy(d *Description) {
 	if p.EarlierModel {
 		p.noteLeftOut(wanted.Address)
 		return
-	}
-
-	for name, value := range wanted.Env { // the order does not matter
-		if d.Env[name] == "" {
-			d.setEnv(name, value)
-		}
 	}
 
 	maps.Copy(wanted.Address, d.Address)
@@ -204,10 +193,6 @@ func (p *Project) applyProxyRule(rule proxyRule, d *Description) {
 
 	maps.Copy(d.Address, rule.variables)
 	maps.Copy(d.Files, rule.files)
-
-	if rule.secret != "" {
-		d.setEnv(rule.secret, Secret+"000000") // Better Auth wants 32 characters, and a secret has 26
-	}
 
 	if rule.finding != "" {
 		p.Note(at, "%s", rule.finding)

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/model/image"
 )
 
 // addressKind says what a variable holds.
@@ -36,16 +38,22 @@ var addressNames = []struct {
 var (
 	exampleURL      = regexp.MustCompile(`https?://([\w.-]+)(?::\d+)?((?:/[\w.-]+)*)`)
 	loopbackName    = regexp.MustCompile(`^(localhost|127\.0\.0\.1|0\.0\.0\.0)$`)
-	jsonList        = regexp.MustCompile(`^\w+=['"]?\[|^\s*\w+ *: *(?i:list|set)\[|json\.loads|JSON\.parse|\.json\(`)
+	jsonList        = regexp.MustCompile(`^\w+=['"]?\[|^\s*\w+ *: *(Optional\[)?(?i:list|set)\b|json\.loads|JSON\.parse|\.json\(`)
 	commaList       = regexp.MustCompile(`split\( *["'/] *,|\.list\(|Csv\(|^\w+=.*,`)
 	parsesSwitch    = regexp.MustCompile(`(?i:\bbool(ean)?\b)|["']true["']`)
 	trailingComment = regexp.MustCompile(`\s(#|//).*`)
 )
 
 // addressVariables returns the variables that the code reads for its public address, with their values.
-func (p *Project) addressVariables() map[string]string {
+func (p *Project) addressVariables(d *Description) map[string]string {
+	callsOtherParts := p.IsPart && d.Role() != Server
+
 	variables := map[string]string{}
 	for _, known := range slices.Backward(addressNames) {
+		if known.kind == possibleURL && callsOtherParts { // it is probably the address of their server
+			continue
+		}
+
 		for _, name := range p.namesMatching(known.pattern) {
 			if value := addressValue(known.kind, p.linesThatRead(name)); value != "" {
 				variables[name] = value
@@ -53,8 +61,26 @@ func (p *Project) addressVariables() map[string]string {
 		}
 	}
 
+	if len(variables) == 0 {
+		return variables
+	}
+
+	// A build does not know the address, so a variable that it writes into its result keeps its usual value.
+	for _, v := range p.variableReads(d) {
+		if v.inlined || (d.HasPages && image.IsPublic(v.Name)) {
+			delete(variables, v.Name)
+		}
+	}
+
 	return variables
 }
+
+// withPlaceholderAddress returns a value of Description.Address in the form that a build gets.
+var withPlaceholderAddress = strings.NewReplacer(
+	PublicURL, "https://"+image.PlaceholderHost,
+	PublicOrigins, "https://"+image.PlaceholderHost,
+	PublicHTTPS, "true",
+).Replace
 
 // linesThatRead returns the lines that name a variable, or nil if the program does not read it. Settings in Python
 // have the same form as variables, and many libraries of other languages read variables in ways of their own.

@@ -22,7 +22,7 @@ func adaptFiles(manifest, name, code string, change func(*Project)) string {
 		results = append(results, name+"="+strings.ReplaceAll(value, "ROBOCONF_", ""))
 	}
 
-	results = slices.AppendSeq(slices.AppendSeq(results, maps.Keys(d.Env)), maps.Keys(d.Files))
+	results = slices.AppendSeq(results, maps.Keys(d.Files))
 	for _, f := range p.Findings {
 		results = append(results, f.At.String()+" "+f.Text.String())
 	}
@@ -38,8 +38,8 @@ func TestEachProxyRule(t *testing.T) {
 	cases := map[string]struct{ manifest, needs, has, want string }{
 		"SvelteKit": {`"@sveltejs/adapter-node"`, "", "", "ORIGIN={{^PROXIED}}{{PUBLIC_URL}}{{/PROXIED}}\n" +
 			"PROTOCOL_HEADER={{#PROXIED}}x-forwarded-proto{{/PROXIED}}"},
-		"NextAuth":    {`"next-auth"`, "", "", "AUTH_TRUST_HOST=true\nNEXTAUTH_SECRET\nNEXTAUTH_URL={{PUBLIC_URL}}"},
-		"Auth.js":     {`"@auth/sveltekit"`, "", "", "AUTH_SECRET\nAUTH_TRUST_HOST=true"},
+		"NextAuth":    {`"next-auth"`, "", "", "AUTH_TRUST_HOST=true\nNEXTAUTH_URL={{PUBLIC_URL}}"},
+		"Auth.js":     {`"@auth/sveltekit"`, "", "", "AUTH_TRUST_HOST=true"},
 		"Better Auth": {`"better-auth"`, "betterAuth({})", "createAuthClient()", "BETTER_AUTH_URL={{PUBLIC_URL}}"},
 		"Astro":       {`"@astrojs/node"`, "", "allowedDomains: []", "manifest:1 recent versions of Astro"},
 		"Express behind HTTPS": {
@@ -97,6 +97,7 @@ func TestVariablesForThePublicAddress(t *testing.T) {
 		{"a.js", "process.env.ALLOWED_ORIGINS.split(',')", "ALLOWED_ORIGINS={{PUBLIC_ORIGINS}}"},
 		{"a.py", `X = env.list("DJANGO_CSRF_TRUSTED_ORIGINS")`, "DJANGO_CSRF_TRUSTED_ORIGINS={{PUBLIC_ORIGINS}}"},
 		{".env.example", `BACKEND_CORS_ORIGINS=["http://a", "http://b"]`, `BACKEND_CORS_ORIGINS=["{{PUBLIC_URL}}"]`},
+		{".env.example", "CORS_ORIGINS=http://a,http://b", "CORS_ORIGINS={{PUBLIC_ORIGINS}}"},
 		{"a.js", "process.env.BASE_URL || 'http://localhost:3000'", "BASE_URL={{PUBLIC_URL}}"},
 		{".env.example", "GOOGLE_CALLBACK_URL=http://localhost:5000/auth/back", "GOOGLE_CALLBACK_URL={{PUBLIC_URL}}/auth/back"},
 		{"a.py", `X = env.bool("SECURE_SSL_REDIRECT", True)`, "SECURE_SSL_REDIRECT={{PUBLIC_HTTPS}}"},
@@ -105,6 +106,7 @@ func TestVariablesForThePublicAddress(t *testing.T) {
 		{"a.js", "process.env.BASE_URL", ""},
 		{"a.js", "import.meta.env.BASE_URL + 'http://localhost'", ""},
 		{"a.js", "const BASE_URL = 'http://localhost:3000'", ""},
+		{"next.config.js", "env: { url: process.env.APP_URL }", ""},
 		{"a.js", "// process.env.CLIENT_URL", ""},
 		{"a.js", "secure: process.env.COOKIE_SECURE", ""},
 		{"a.py", `CORS_ALLOWED_ORIGINS = ["http://localhost:5173"]`, ""},

@@ -55,6 +55,8 @@ var librarySecrets = map[string][]string{
 	"next-auth":       {"AUTH_SECRET", "NEXTAUTH_SECRET"},
 	"@auth/sveltekit": {"AUTH_SECRET"},
 	"@auth/express":   {"AUTH_SECRET"},
+	"@auth/qwik":      {"AUTH_SECRET"},
+	"auth-astro":      {"AUTH_SECRET"},
 	"better-auth":     {"BETTER_AUTH_SECRET"},
 	"nuxt-auth-utils": {"NUXT_SESSION_PASSWORD"},
 }

@@ -1,9 +1,12 @@
 package routes
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
 )
 
 // server is a part that answers the requests of front ends.
@@ -122,12 +125,41 @@ func (s *server) allowedOrigin(isFrontEnd func(port uint16) bool) string {
 	}
 
 	for _, m := range s.localAddresses() {
-		if m.isLoopback() && m.host != "0.0.0.0" && isFrontEnd(m.port) && m.port != s.mainPort() {
+		namesFrontEnd := m.isLoopback() && m.host != "0.0.0.0" && isFrontEnd(m.port) && m.port != s.mainPort()
+		if namesFrontEnd && !s.prefersPublicAddress(m.at) {
 			return "http://" + m.origin()
 		}
 	}
 
 	return ""
+}
+
+var originCheck = regexp.MustCompile(`ORIGIN|CORS|WHITELIST|ALLOW`)
+
+// prefersPublicAddress reports whether the server expects the public address, although a place names another one. That
+// is so if it has a variable for the public address, unless the place is a fixed list of origins.
+func (s *server) prefersPublicAddress(at detect.Place) bool {
+	const statementLines = 4
+
+	lines := strings.Split(strings.ToUpper(s.texts[at.File]), "\n")
+	first := max(0, at.Line-statementLines)
+	if envFile.MatchString(at.File) {
+		first = at.Line - 1
+	}
+	statement := strings.Join(lines[first:at.Line], "\n")
+
+	variables := maps.Clone(s.Description.Address)
+	maps.DeleteFunc(variables, func(_, value string) bool {
+		return !strings.Contains(value, detect.PublicURL) && value != detect.PublicOrigins
+	})
+
+	for name := range variables { // the order does not affect the result
+		if strings.Contains(statement, name) || !originCheck.MatchString(statement) {
+			return true
+		}
+	}
+
+	return false
 }
 
 // mainPort returns the port at which front ends most likely look for the server.
