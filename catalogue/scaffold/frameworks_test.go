@@ -59,9 +59,9 @@ func TestTheBalancerSendsTheOriginThatAServerExpects(t *testing.T) {
 	const apart = "\n\n\n\n\n"
 
 	for code, isReplaced := range map[string]bool{
-		"cors({origin: 'http://localhost:5173'})":                                      true,
-		"cors({origin: 'http://localhost:5173'})" + apart + "process.env.CLIENT_URL":   true,
-		"cors({origin: process.env.CLIENT_URL ||\n'http://localhost:5173'})":           false,
+		"cors({origin: 'http://localhost:5173'})":                                         true,
+		"cors({origin: 'http://localhost:5173'})" + apart + "process.env.CLIENT_URL":      true,
+		"cors({origin: process.env.CLIENT_URL ||\n'http://localhost:5173'})":              false,
 		"cors({origin: process.env.CLIENT_URL})" + apart + "log('http://localhost:5173')": false,
 	} {
 		p := initProject(t, twoServers(files{"api/cors.js": code}), InitOptions{})

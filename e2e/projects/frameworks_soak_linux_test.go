@@ -168,10 +168,74 @@ func (p *project) visitDjango(client http.Client, origin, public string) {
 	p.expect(string(greeting), "^hello ann$")
 }
 
+// secureSessions counts the visits in a cookie of each library. It does not trust proxies.
+var secureSessions = map[string]string{
+	"package.json": `{"type": "module", "engines": {"node": "22"}, "scripts": {"test": "node server.test.js"},
+		"dependencies": {"express": "^5", "express-session": "^1", "cookie-session": "^2"}}`,
+	"server.js": `import express from "express";
+import session from "express-session";
+import cookieSession from "cookie-session";
+
+const secret = process.env.SESSION_SECRET;
+const count = (request, response) => {
+  request.session.visits = (request.session.visits ?? 0) + 1;
+  response.send(request.session.visits + " " + process.env.CLIENT_URL);
+};
+
+const app = express();
+app.get("/", (request, response) => response.send("home"));
+app.get("/stored", session({ secret, resave: false, saveUninitialized: false, cookie: { secure: true } }), count);
+app.get("/signed", cookieSession({ secret, secure: true }), count);
+app.listen(process.env.PORT);
+`,
+	"server.test.js": `console.log("the tests ran");`,
+}
+
+func TestSecureSessionsInALabAndUnderHTTPS(t *testing.T) {
+	t.Parallel()
+
+	b := newBedBeforeInit(t, secureSessions)
+	b.generate()
+	b.up()
+	b.visitSessions(http.Client{}, fmt.Sprint("http://127.0.0.1:", b.port))
+	b.expect(b.run("roboconf", "test", "--lab"), "the tests ran")
+
+	b.addProd(b.project, "notes.test")
+	b.run("roboconf", "deploy", "prod", "--yes")
+	b.visitSessions(*b.visitor, "https://notes.test")
+}
+
+// visitSessions checks that both sessions last, and that their cookies are secure exactly under HTTPS.
+func (p *project) visitSessions(client http.Client, origin string) {
+	p.t.Helper()
+	client.Jar, _ = cookiejar.New(nil) // it cannot fail without options
+
+	for _, path := range []string{"/stored", "/signed"} {
+		for visit := 1; visit <= 2; visit++ {
+			response, err := client.Get(origin + path)
+			p.must(err)
+
+			body, err := io.ReadAll(response.Body)
+			response.Body.Close()
+			p.must(err)
+			p.expect(string(body), fmt.Sprintf("^%d %s$", visit, origin))
+
+			for _, cookie := range response.Cookies() {
+				if cookie.Secure != strings.HasPrefix(origin, "https:") {
+					p.t.Errorf("%s%s sets %s", origin, path, cookie)
+				}
+			}
+		}
+	}
+}
+
 func TestMoreDatabasesOfABinding(t *testing.T) {
 	t.Parallel()
 
-	for server, use := range map[string]string{"postgresql": `\c %s` + "\n", "mariadb": "USE %s;\n"} {
+	for server, c := range map[string]struct{ facet, use string }{
+		"postgresql": {"postgres", `\c %s` + "\n"},
+		"mariadb":    {"mysql", "USE %s;\n"},
+	} {
 		t.Run(server, func(t *testing.T) {
 			p := newSource(t, server, map[string]string{
 				"package.json": `{"engines": {"node": "22"}}`,
@@ -180,14 +244,13 @@ func TestMoreDatabasesOfABinding(t *testing.T) {
 			})
 
 			p.generate()
-			p.write(webRecipe, p.read(webRecipe)+"env.QUEUE = {{"+map[string]string{"postgresql": "postgres", "mariadb": "mysql"}[server]+
-				"_0_database}}_queue\n")
+			p.write(webRecipe, p.read(webRecipe)+"env.QUEUE = {{"+c.facet+"_0_database}}_queue\n")
 			p.run("roboconf", "add", server, "--for", "Program")
 			p.up()
 
 			sql := func(database, statements string) string {
 				cmd := p.command("roboconf", "exec", server)
-				cmd.Stdin = strings.NewReader(fmt.Sprintf(use, database) + statements)
+				cmd.Stdin = strings.NewReader(fmt.Sprintf(c.use, database) + statements)
 				out, err := cmd.CombinedOutput()
 				if err != nil || strings.Contains(string(out), "ERROR") {
 					t.Fatalf("%s: %v\n%s", statements, err, out)

@@ -43,14 +43,17 @@ type proxyRule struct {
 	finding i18n.Text
 }
 
-//go:embed proxy_rails.rb
-var railsHook string
-
-const railsHookFile = "/etc/roboconf/rails.rb"
-
+// A hook is loaded before the program, and adapts a library that reads no variable for that purpose.
 var (
-	sessionLibrary = regexp.MustCompile(`"(express|cookie)-session"`)
-	secureCookie   = regexp.MustCompile(`\bsecure *: *(true|[^,\n]*(?i:prod))|cookie\.secure *= *true`)
+	//go:embed proxy_rails.rb
+	railsHook string
+	//go:embed proxy_sessions.cjs
+	sessionsHook string
+)
+
+const (
+	railsHookFile    = "/etc/roboconf/rails.rb"
+	sessionsHookFile = "/etc/roboconf/sessions.cjs"
 )
 
 // proxyRules come from the manuals and the code of these libraries. docs/reference/frameworks.md lists them.
@@ -87,19 +90,11 @@ var proxyRules = []proxyRule{
 			"list 127.0.0.1 and your domain: security: { allowedDomains: [{ hostname: '127.0.0.1' }] }",
 	},
 	{
-		name:    "Express behind HTTPS",
-		library: sessionLibrary,
-		when:    secureCookie,
-		unless:  regexp.MustCompile(`["']trust proxy["']|\bproxy *: *true`),
-		finding: "behind a proxy, Express takes HTTPS for HTTP and does not send this cookie, so nobody can log in; " +
-			"add: app.set('trust proxy', 1)",
-	},
-	{
-		name:    "Express in a lab",
-		library: sessionLibrary,
-		when:    secureCookie,
-		finding: "this cookie is not sent over HTTP, so nobody can log in in a lab; " +
-			"set secure to 'auto' for express-session, or remove the option for cookie-session",
+		name:      "Express sessions",
+		library:   regexp.MustCompile(`"(express|cookie)-session"`),
+		when:      regexp.MustCompile(`\bsecure *(: *[^f\s]|[,}])|cookie\.secure *= *true`),
+		variables: map[string]string{"NODE_OPTIONS": "--require " + sessionsHookFile, "PUBLIC_HTTPS": PublicHTTPS},
+		files:     map[string]string{sessionsHookFile: sessionsHook},
 	},
 	{
 		name:      "Spring Boot",

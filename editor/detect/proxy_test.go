@@ -42,11 +42,10 @@ func TestEachProxyRule(t *testing.T) {
 		"Auth.js":     {`"@auth/sveltekit"`, "", "", "AUTH_TRUST_HOST=true"},
 		"Better Auth": {`"better-auth"`, "betterAuth({})", "createAuthClient()", "BETTER_AUTH_URL={{PUBLIC_URL}}"},
 		"Astro":       {`"@astrojs/node"`, "", "allowedDomains: []", "manifest:1 recent versions of Astro"},
-		"Express behind HTTPS": {
-			`"express-session"`, "// app.set('trust proxy', 1)\ncookie: { secure: env === 'production' }",
-			"app.set('trust proxy', 1)\ncookie: { secure: true }", "app.js:2 behind a proxy",
+		"Express sessions": {
+			`"express-session"`, "cookie: { secure: env === 'production' }", "// secure: true\ncookie: { secure: false }",
+			"/etc/roboconf/sessions.cjs\nNODE_OPTIONS=--require /etc/roboconf/sessions.cjs\nPUBLIC_HTTPS={{PUBLIC_HTTPS}}",
 		},
-		"Express in a lab": {`"cookie-session"`, "secure: true", "secure: 'auto'", "app.js:1 this cookie is not sent"},
 		"Spring Boot": {
 			"<groupId>org.springframework.boot", "", "server.forward-headers-strategy=framework",
 			"SERVER_FORWARD_HEADERS_STRATEGY={{#PROXIED}}native{{/PROXIED}}",
