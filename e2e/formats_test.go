@@ -35,6 +35,7 @@ var markers = map[string]marker{
 	"files that a program wrote":   {"docker/*.go", `"written\.files"`},
 	"the marker of an unfinished":  {"docker/*.go", `"rbc\.unfinished-copy"`},
 	"host key of":                  {"*.go", `"rbc\.hostkey"`},
+	"[applied SQL files]":          {"editor/detect/*.go", `"roboconf_migrations"`},
 	"agent: files that live":       {"*.go", `"ledger\.#"`},
 	"secrets of applications":      {"*.go", `"application-secrets"`},
 	"revisions of secrets":         {"*.go", `"\.revisions-#"`},
