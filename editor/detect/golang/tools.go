@@ -23,7 +23,10 @@ var tools = []detect.Tool{
 		Name: "queue program", Task: detect.Work, Libraries: "github.com/hibiken/asynq github.com/riverqueue/river",
 		Named: regexp.MustCompile(`^(jobs?|queue|tasks?|processor|asynq|river)$`), Command: "{script}", Runs: runsWorker,
 	},
-	{Name: "scheduler program", Task: detect.Schedule, Named: regexp.MustCompile(`^(scheduler|cron|clock)$`), Command: "{script}"},
+	{
+		Name: "scheduler program", Task: detect.Schedule, Named: regexp.MustCompile(`^(scheduler|cron|clock)$`),
+		Command: "{script}",
+	},
 	{Name: "seed program", Task: detect.Seed, Named: regexp.MustCompile(`^seed(er)?$`), Command: "{script}"},
 }
 

@@ -8,7 +8,11 @@ import (
 
 // tools lists the migration tools of Java. Spring Boot, Quarkus and Micronaut run them at the start, so no job does.
 var tools = []detect.Tool{
-	{Name: "Flyway", Libraries: "flyway-core flyway-mysql flyway-database-postgresql spring-boot-starter-flyway quarkus-flyway micronaut-flyway"},
+	{
+		Name: "Flyway",
+		Libraries: "flyway-core flyway-mysql flyway-database-postgresql " +
+			"spring-boot-starter-flyway quarkus-flyway micronaut-flyway",
+	},
 	{Name: "Liquibase", Libraries: "liquibase-core spring-boot-starter-liquibase quarkus-liquibase micronaut-liquibase"},
 }
 

@@ -58,20 +58,28 @@ var toolTable = []detect.Tool{
 		Named: regexp.MustCompile(`^((db|prisma|typeorm|knex|drizzle|orm)[:-])?(run[:-]?)?` +
 			`(migrate|migrations?|deploy-?migrations)([:-](db|up|run|latest|deploy|apply|prod|production))*$`),
 	},
-	{Name: "TypeORM at the start", Libraries: "typeorm", Code: regexp.MustCompile(`(migrationsRun|synchronize)["']?: *true|\.runMigrations\(`)},
 	{
-		Name: "TypeORM", Libraries: "typeorm", Code: regexp.MustCompile(`(?s)new DataSource\(.*\bmigrations\b|\bmigrations:.*new DataSource\(`),
+		Name: "TypeORM at the start", Libraries: "typeorm",
+		Code: regexp.MustCompile(`(migrationsRun|synchronize)["']?: *true|\.runMigrations\(`),
+	},
+	{
+		Name: "TypeORM", Libraries: "typeorm",
+		Code:    regexp.MustCompile(`(?s)new DataSource\(.*\bmigrations\b|\bmigrations:.*new DataSource\(`),
 		Command: "{typeorm} migration:run -d {file}",
 	},
 	{
 		Name: "MikroORM", Libraries: "@mikro-orm/cli", Files: "migrations/ src/migrations/",
 		Command: "mikro-orm migration:up",
 	},
-	{Name: "Kysely", Libraries: "kysely-ctl", Files: "kysely.config.*s .config/kysely.config.*s", Command: "kysely migrate:latest"},
+	{
+		Name: "Kysely", Libraries: "kysely-ctl", Files: "kysely.config.*s .config/kysely.config.*s",
+		Command: "kysely migrate:latest",
+	},
 	{Name: "db-migrate", Libraries: "db-migrate", Files: "migrations/", Command: "db-migrate up"},
 	// Without a terminal and without their options for that, both tools refuse the changes that would delete data.
 	{
-		Name: "Prisma without migrations", If: "{prismaTables}", Command: "env PRISMA_MIGRATE_SKIP_GENERATE=1 prisma db push",
+		Name: "Prisma without migrations", If: "{prismaTables}",
+		Command: "env PRISMA_MIGRATE_SKIP_GENERATE=1 prisma db push",
 		Caveat: "there are no migrations, so prisma db push creates the tables; it refuses changes that would delete data. " +
 			"For those, commit migrations: npx prisma migrate dev",
 	},
@@ -107,11 +115,14 @@ var toolTable = []detect.Tool{
 	},
 	{
 		Name: "scheduler script", Task: detect.Schedule, Libraries: "node-cron cron croner node-schedule bree agenda",
-		Named: regexp.MustCompile(`^((start|run|dev):)?(scheduler|cron|clock)` + variant), If: "{schedules}", Command: "{script}",
+		Named: regexp.MustCompile(`^((start|run|dev):)?(scheduler|cron|clock)` + variant), If: "{schedules}",
+		Command: "{script}",
 	},
 	{
-		Name: "WebSocket script", Task: detect.ServeSockets, Libraries: "ws socket.io uWebSockets.js y-websocket @hocuspocus/server",
-		Named: regexp.MustCompile(`^((start|run|dev|server):)?(ws|wss|(web)?sockets?|realtime)([:-]server)?` + variant), Command: "{script}",
+		Name: "WebSocket script", Task: detect.ServeSockets,
+		Libraries: "ws socket.io uWebSockets.js y-websocket @hocuspocus/server",
+		Named:     regexp.MustCompile(`^((start|run|dev|server):)?(ws|wss|(web)?sockets?|realtime)([:-]server)?` + variant),
+		Command:   "{script}",
 	},
 
 	{Name: "seed script", Task: detect.Seed, Named: regexp.MustCompile(`^(\w+:)?seed(:run|:db)?$`), Command: "{script}"},
@@ -120,7 +131,10 @@ var toolTable = []detect.Tool{
 		Code: regexp.MustCompile(`\bseed["']?\s*:`), Command: "prisma db seed",
 	},
 	{Name: "Knex seeds", Task: detect.Seed, Libraries: "knex", Files: "seeds/ db/seeds/", Command: "knex seed:run"},
-	{Name: "Sequelize seeds", Task: detect.Seed, Libraries: "sequelize-cli", Files: "seeders/", Command: "sequelize db:seed:all"},
+	{
+		Name: "Sequelize seeds", Task: detect.Seed, Libraries: "sequelize-cli", Files: "seeders/",
+		Command: "sequelize db:seed:all",
+	},
 }
 
 // useTools adds the migration and the workers of the project to a description.

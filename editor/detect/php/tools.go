@@ -35,7 +35,8 @@ var tools = []detect.Tool{
 		Command: "php artisan schedule:work", Runs: regexp.MustCompile(`schedule:(work|run)`),
 	},
 	{
-		Name: "Laravel Reverb", Task: detect.ServeSockets, Libraries: "laravel/reverb", Runs: regexp.MustCompile(`reverb:start`),
+		Name: "Laravel Reverb", Task: detect.ServeSockets, Libraries: "laravel/reverb",
+		Runs: regexp.MustCompile(`reverb:start`),
 		Obstacle: "Reverb is not started, because it needs its keys and its address; set the REVERB variables in .env, " +
 			"and write into a Procfile: websocket: php artisan reverb:start",
 	},

@@ -40,7 +40,8 @@ var tools = []detect.Tool{
 		Command: "{alembic} upgrade head",
 	},
 	{
-		Name: "Aerich", Libraries: "aerich", Files: "pyproject.toml aerich.ini", Code: regexp.MustCompile(`\[(tool\.)?aerich\]`),
+		Name: "Aerich", Libraries: "aerich", Files: "pyproject.toml aerich.ini",
+		Code:    regexp.MustCompile(`\[(tool\.)?aerich\]`),
 		Command: "aerich upgrade",
 	},
 
@@ -121,11 +122,13 @@ var tools = []detect.Tool{
 	{
 		Name: "Taskiq scheduler", Task: detect.Schedule, Libraries: "taskiq taskiq-redis taskiq-aio-pika",
 		Code:    regexp.MustCompile(`(?m)^(\w+) *= *TaskiqScheduler\(`),
-		Command: "taskiq scheduler {module}:{1} {taskiqModules}", Runs: regexp.MustCompile(`taskiq scheduler`), Brokers: anyBroker,
+		Command: "taskiq scheduler {module}:{1} {taskiqModules}", Runs: regexp.MustCompile(`taskiq scheduler`),
+		Brokers: anyBroker,
 	},
 	{
-		Name: "worker script", Task: detect.Work, Libraries: "redis pika aio-pika", Files: "worker.py consumer.py */worker.py",
-		Code: mainGuard, Unless: regexp.MustCompile(`(?m)^(from|import) (celery|rq|dramatiq|huey|arq|taskiq)\b`),
+		Name: "worker script", Task: detect.Work, Libraries: "redis pika aio-pika",
+		Files: "worker.py consumer.py */worker.py",
+		Code:  mainGuard, Unless: regexp.MustCompile(`(?m)^(from|import) (celery|rq|dramatiq|huey|arq|taskiq)\b`),
 		Command: "python -m {module}", Runs: regexp.MustCompile(`\b(worker|consumer)\b`),
 	},
 

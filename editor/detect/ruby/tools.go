@@ -27,21 +27,26 @@ var tools = []detect.Tool{
 		Command: "bundle exec sidekiq", Runs: runsSidekiq, Brokers: redis,
 	},
 	{
-		Name: "Sidekiq without Rails", Task: detect.Work, Libraries: "sidekiq", Code: regexp.MustCompile(`include Sidekiq::(Job|Worker)`),
+		Name: "Sidekiq without Rails", Task: detect.Work, Libraries: "sidekiq",
+		Code:    regexp.MustCompile(`include Sidekiq::(Job|Worker)`),
 		Command: "bundle exec sidekiq -r ./{file}", Runs: runsSidekiq, Brokers: redis,
 	},
 	{
-		Name: "Solid Queue", Task: detect.Work, Libraries: "solid_queue", Code: regexp.MustCompile(`queue_adapter\s*=\s*:solid_queue`),
+		Name: "Solid Queue", Task: detect.Work, Libraries: "solid_queue",
+		Code:    regexp.MustCompile(`queue_adapter\s*=\s*:solid_queue`),
 		Unless:  regexp.MustCompile(`(?m)^plugin :solid_queue\s*$`),
 		Command: "bundle exec rake solid_queue:start", Runs: regexp.MustCompile(`solid_queue|bin/jobs`),
 	},
 	{
-		Name: "GoodJob", Task: detect.Work, Libraries: "good_job", If: "{rails}", Unless: regexp.MustCompile(`execution_mode\W+async`),
+		Name: "GoodJob", Task: detect.Work, Libraries: "good_job", If: "{rails}",
+		Unless:  regexp.MustCompile(`execution_mode\W+async`),
 		Command: "bundle exec good_job start", Runs: regexp.MustCompile(`good_job`),
 	},
 	{
-		Name: "Resque", Task: detect.Work, Libraries: "resque", Files: "Rakefile lib/tasks/*.rake", Code: regexp.MustCompile(`resque/tasks`),
-		If: "{rails}", Command: "env QUEUE='*' bundle exec rake environment resque:work", Runs: regexp.MustCompile(`resque:work`), Brokers: redis,
+		Name: "Resque", Task: detect.Work, Libraries: "resque", Files: "Rakefile lib/tasks/*.rake",
+		Code: regexp.MustCompile(`resque/tasks`),
+		If:   "{rails}", Command: "env QUEUE='*' bundle exec rake environment resque:work",
+		Runs: regexp.MustCompile(`resque:work`), Brokers: redis,
 	},
 	{
 		Name: "Delayed Job", Task: detect.Work, Libraries: "delayed_job_active_record", If: "{rails}",
