@@ -70,7 +70,7 @@ func (p *Project) completeVariables(d *Description, preset ...string) {
 	}
 
 	// Bundlers read this file themselves, but would prefer a default.
-	production := p.readSettings(path.Join(d.Folder(), ".env.production"))
+	production := p.Settings(path.Join(d.Folder(), ".env.production"))
 	addresses := p.placeholderAddresses(d)
 	supplied := func(name string) bool {
 		_, hasDefault := d.Env[name]

@@ -56,7 +56,7 @@ func (p *Project) Sample(d *Description) []Setting {
 	for _, dir := range []string{d.Folder(), "."} {
 		for _, name := range sampleNames {
 			if file := path.Join(dir, name); p.Has(file) {
-				return p.readSettings(file)
+				return p.Settings(file)
 			}
 		}
 	}
@@ -66,13 +66,13 @@ func (p *Project) Sample(d *Description) []Setting {
 
 // developmentSettings returns the public variables that only the development server would read.
 func (p *Project) developmentSettings(d *Description) []Setting {
-	return slices.DeleteFunc(p.readSettings(path.Join(d.Folder(), ".env.development")), func(s Setting) bool {
+	return slices.DeleteFunc(p.Settings(path.Join(d.Folder(), ".env.development")), func(s Setting) bool {
 		return !image.IsPublic(s.Name)
 	})
 }
 
-// readSettings returns the settings of an env file, or nil if the project lacks it.
-func (p *Project) readSettings(file string) []Setting {
+// Settings returns the settings of an env file, or nil if the project lacks it.
+func (p *Project) Settings(file string) []Setting {
 	if p.OnRead != nil && p.Has(file) {
 		p.OnRead(file)
 	}

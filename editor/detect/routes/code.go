@@ -1,6 +1,7 @@
 package routes
 
 import (
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -60,7 +61,19 @@ func readSource(p *Part) *source {
 		}
 	}
 
+	s.addVariables()
+
 	return s
+}
+
+// variablesFile is the name under which a source has the values of Part.Variables.
+const variablesFile = ""
+
+func (s *source) addVariables() {
+	s.files = slices.Insert(s.files, 0, variablesFile)
+	for _, name := range slices.Sorted(maps.Keys(s.Variables)) {
+		s.texts[variablesFile] += s.Variables[name] + "\n"
+	}
 }
 
 // read returns a file, and makes the model depend on it, so that a change of the file updates the routes.
@@ -70,7 +83,7 @@ func (s *source) read(file string) string {
 }
 
 func (s *source) dependOn(file string) {
-	if s.Project.OnRead != nil {
+	if s.Project.OnRead != nil && file != variablesFile {
 		s.Project.OnRead(file)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
 )
 
 // frontEnd is a part that serves pages.
@@ -14,7 +16,7 @@ type frontEnd struct {
 	// ports lists the ports that its development server may have.
 	ports []uint16
 	// settings maps the names in its env files to their lines, those for development first.
-	settings map[string][]setting
+	settings map[string][]detect.Setting
 	// addresses lists the absolute addresses in its pages with the server that each stands for. That is nil for an
 	// address of the front end itself.
 	addresses []servedAddress
@@ -23,6 +25,16 @@ type frontEnd struct {
 type servedAddress struct {
 	address
 	server *server
+}
+
+// findAddress returns the known address that has the same host and port as a, or nil.
+func (f *frontEnd) findAddress(a address) *servedAddress {
+	for n, known := range f.addresses {
+		if known.origin() == a.origin() {
+			return &f.addresses[n]
+		}
+	}
+	return nil
 }
 
 // developmentPorts maps a package to the port of its development server. A bundler comes after the frameworks that use it.
@@ -45,6 +57,10 @@ var developmentPorts = []struct {
 var ownPort = regexp.MustCompile(`(?:\bport["']?: *|--port[ =]|next dev -p |\bPORT=)(\d{4,5})\b`)
 
 func (f *frontEnd) findPorts() {
+	if f.Published != 0 {
+		f.ports = append(f.ports, f.Published)
+	}
+
 	for _, file := range slices.Concat(f.glob("package.json"), f.glob("*.config.*"), f.glob("angular.json")) {
 		if m := ownPort.FindStringSubmatch(f.Project.Code(file)); m != nil && !strings.Contains(file, "next.config") {
 			f.ports = append(f.ports, parsePort(m[1]))

@@ -24,13 +24,15 @@ var (
 	wildcard = regexp.MustCompile(`(/?(\*\*?|\.[*+]|\(\.[*+]\)|\$1|:\w+(\*|\+|\(\.\*\))|:splat)|/\?|\(/\|\$\)|\(/\.\*\)\?)*/?\$?$`)
 	// alternatives matches a group such as (api|auth).
 	alternatives = regexp.MustCompile(`\((?:\?:)?([\w/.|-]+)\)`)
-	plainPath    = regexp.MustCompile(`^(/[\w.~@+-]+)*$`)
+	// escapedLiteral matches the characters of paths that a regular expression may escape.
+	escapedLiteral = regexp.MustCompile(`\\([/.-])`)
+	plainPath      = regexp.MustCompile(`^(/[\w.~@+-]+)*$`)
 )
 
 // prefixesOf returns the prefixes that a pattern selects, without a final slash. It returns nil if the pattern is more
 // than a list of prefixes.
 func prefixesOf(pattern string) []string {
-	pattern = strings.ReplaceAll(strings.TrimPrefix(pattern, "^"), `\`, "")
+	pattern = escapedLiteral.ReplaceAllString(strings.TrimPrefix(pattern, "^"), "$1")
 	pattern = wildcard.ReplaceAllString(pattern, "")
 
 	prefixes := []string{pattern}

@@ -61,9 +61,14 @@ func (f *frontEnd) readRules() (rules []rule) {
 func readScript(f *frontEnd, file string) (rules []rule) {
 	s := newScript(f.read(file), f.developmentValue)
 	add := func(line int, patterns []string, r rule) {
+		if strings.HasPrefix(r.target, "/") { // it leads to another page of the front end
+			return
+		}
+
 		r.at = detect.Place{File: file, Line: line}
-		for _, r.pattern = range patterns {
-			if isPathPattern(r.pattern) && (r.target == "" || r.target[0] != '/') {
+		for _, pattern := range patterns {
+			if isPathPattern(pattern) {
+				r.pattern = pattern
 				rules = append(rules, r)
 			}
 		}
@@ -137,7 +142,7 @@ func (s *script) proxyOptions(options expression) rule {
 	r := rule{target: s.text(s.field(options, "target", "url"))}
 
 	code := s.resolve(s.field(options, "rewrite", "pathRewrite"))
-	if code == nil {
+	if len(code) == 0 {
 		return r
 	}
 

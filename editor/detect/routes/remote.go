@@ -9,8 +9,8 @@ import (
 )
 
 var (
-	// remoteURL matches a line up to the host of a URL in quotes. Its groups are the code before the URL, and the host.
-	remoteURL = regexp.MustCompile("(?m)^(.{0,200}?)[\"'`](?:https?|wss?)://([\\w.-]+(?::\\d+)?)")
+	// remoteURL matches the beginning of a URL in quotes. Its group is the host.
+	remoteURL = regexp.MustCompile("[\"'`](?:https?|wss?)://([\\w.-]+(?::\\d+)?)")
 	// addressKey matches the code before the address of a project's own server. Its group is the name that gets it.
 	addressKey = regexp.MustCompile(`(?i)\b((?:(?:api|back_?end|server|base|socket|ws|root|prod)_?)+(?:url|uri|endpoint|host)?|` +
 		`url|host|endpoint)["']?\s*(?::\s*string\s*)?[:=]`)
@@ -19,6 +19,9 @@ var (
 	vagueKey    = regexp.MustCompile(`(?i)^(url|host|endpoint)$`)
 )
 
+// maxLineLength tells code that people have written from minified code.
+const maxLineLength = 200
+
 // readRemoteAddresses finds the addresses on the internet under which the project's author runs its server. Pages that
 // kept them would send the data of their users there.
 func (r *router) readRemoteAddresses(f *frontEnd) {
@@ -26,26 +29,29 @@ func (r *router) readRemoteAddresses(f *frontEnd) {
 
 	var seen []string
 	for _, m := range f.search("://", remoteURL) {
-		a := parseAddress(m.Groups[2])
-		if !a.isRemote() || slices.Contains(seen, a.host) || strings.Contains(m.At.File, ".config.") {
+		a := parseAddress(m.Groups[1])
+		isSetting := strings.Contains(m.At.File, ".config.") || envFile.MatchString(m.At.File)
+		if !a.isRemote() || slices.Contains(seen, a.host) || isSetting {
 			continue
 		}
 
-		before := m.Groups[1]
+		before, _, _ := strings.Cut(f.Project.LineAt(m.At), m.Groups[0])
+		if len(before) > maxLineLength {
+			continue
+		}
+
 		key := addressKey.FindStringSubmatch(before)
 		isNamed := key != nil && !vagueKey.MatchString(key[1])
 		isHosted := hostingDomain.MatchString(a.host) && (key != nil || requestCall.MatchString(before))
-		twin := r.localTwin(f, m, key)
+		twin := f.localTwin(m.At, before)
 
 		switch {
-		case twin != nil || (isHosted && !hasLocalWay):
-			if twin == nil {
-				twin = r.main
-			}
+		case twin != nil:
 			r.replaceRemote(f, mention{a, m.At}, twin)
+		case isHosted && !hasLocalWay:
+			r.replaceRemote(f, mention{a, m.At}, r.main)
 		case isHosted || (isNamed && !hasLocalWay):
-			f.Project.Warn(m.At, "the pages send their requests to %s, and not to %s; if that is the same program, "+
-				"write http://localhost:%d here", a.host, r.main.Service, r.main.mainPort())
+			r.warnOfRemote(f, mention{a, m.At})
 		default:
 			continue
 		}
@@ -54,6 +60,12 @@ func (r *router) readRemoteAddresses(f *frontEnd) {
 	}
 }
 
+func (r *router) warnOfRemote(f *frontEnd, m mention) {
+	f.Project.Warn(m.at, "the pages send their requests to %s, and not to %s; if that is the same program, "+
+		"write http://localhost:%d here", m.host, r.main.Service, r.main.mainPort())
+}
+
+// replaceRemote makes the load balancer replace an address on the internet with that of a server.
 func (r *router) replaceRemote(f *frontEnd, m mention, s *server) {
 	r.addAddress(f, m, s)
 
@@ -66,23 +78,25 @@ func (r *router) replaceRemote(f *frontEnd, m mention, s *server) {
 }
 
 // localTwin returns the server whose local address is the alternative to a remote one, or nil. That is the other branch
-// of a condition, or the value of the same name elsewhere, as in the environments of Angular.
-func (r *router) localTwin(f *frontEnd, remote detect.Match, key []string) *server {
+// of a condition, or the value of the same name elsewhere, as in the environments of Angular. before is the code
+// that precedes the remote address on its line.
+func (f *frontEnd) localTwin(remote detect.Place, before string) *server {
+	key := addressKey.FindStringSubmatch(before)
 	for _, local := range f.localAddresses() {
-		at := slices.IndexFunc(f.addresses, func(a servedAddress) bool { return a.origin() == local.origin() })
-		if at < 0 || f.addresses[at].server == nil {
+		known := f.findAddress(local.address)
+		if known == nil || known.server == nil {
 			continue
 		}
 
-		distance := max(local.at.Line-remote.At.Line, remote.At.Line-local.at.Line)
-		isOtherBranch := local.at.File == remote.At.File && distance <= 2 && branch.MatchString(remote.Groups[1])
+		distance := max(local.at.Line-remote.Line, remote.Line-local.at.Line)
+		isOtherBranch := local.at.File == remote.File && distance <= 2 && branch.MatchString(before)
 
 		localKey := addressKey.FindStringSubmatch(f.Project.LineAt(local.at))
 		isSameName := key != nil && localKey != nil && key[1] == localKey[1] && !vagueKey.MatchString(key[1])
-		isSameSetting := isSameName && (local.at.File == remote.At.File || strings.Contains(remote.At.File, "environment"))
+		isSameSetting := isSameName && (local.at.File == remote.File || strings.Contains(remote.File, "environment"))
 
 		if isOtherBranch || isSameSetting {
-			return f.addresses[at].server
+			return known.server
 		}
 	}
 

@@ -261,7 +261,9 @@ func (s *script) mostLocal(alternatives []expression) string {
 		value := s.text(e)
 		if localAddress.MatchString(value) {
 			return value
-		} else if strings.HasPrefix(best, unknown) {
+		}
+
+		if strings.HasPrefix(best, unknown) {
 			best = value
 		}
 	}

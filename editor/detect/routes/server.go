@@ -39,6 +39,11 @@ var frameworkPorts = map[string]uint16{
 }
 
 func (s *server) findPorts() {
+	if s.Published != 0 {
+		s.ports = []uint16{s.Published}
+		return
+	}
+
 	add := func(port uint16) {
 		if isRelayable(port) && !otherProducts[port] && !slices.Contains(s.ports, port) {
 			s.ports = append(s.ports, port)

@@ -2,48 +2,52 @@ package routes
 
 import (
 	"fmt"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/model/image"
 )
 
-// setting is a line of an env file.
-type setting struct {
-	value string
-	at    detect.Place
-}
+var envFile = regexp.MustCompile(`(^|/)(\.env[\w.-]*|\.?env[._-](example|sample|template)|\w+\.env)$`)
 
-func (s setting) isForProduction() bool { return strings.Contains(path.Base(s.at.File), ".prod") }
+func isForProduction(s detect.Setting) bool { return strings.Contains(path.Base(s.At.File), ".prod") }
 
-var (
-	envFile     = regexp.MustCompile(`(^|/)(\.env[\w.-]*|\.?env[._-](example|sample|template)|\w+\.env)$`)
-	settingLine = regexp.MustCompile(`(?m)^(?:export +)?(\w+) *= *["']?([^\s"'#;]+)`)
-)
+func isRemoteSetting(s detect.Setting) bool { return parseAddress(s.Value).isRemote() }
 
 // readSettings reads the env files of the front end, including their samples.
 func (f *frontEnd) readSettings() {
-	f.settings = map[string][]setting{}
-	for _, forProduction := range []bool{false, true} {
-		for _, m := range f.search("=", settingLine) {
-			s := setting{m.Groups[2], m.At}
-			if envFile.MatchString(m.At.File) && s.isForProduction() == forProduction {
-				f.dependOn(m.At.File)
-				f.settings[m.Groups[1]] = append(f.settings[m.Groups[1]], s)
+	var development, production []detect.Setting
+	for _, file := range f.files {
+		if !envFile.MatchString(file) {
+			continue
+		}
+
+		for _, s := range f.Project.Settings(file) {
+			if isForProduction(s) {
+				production = append(production, s)
+			} else if s.Value != "" {
+				development = append(development, s)
 			}
 		}
 	}
+
+	f.settings = map[string][]detect.Setting{}
+	for _, s := range slices.Concat(development, production) {
+		f.settings[s.Name] = append(f.settings[s.Name], s)
+	}
 }
 
-var placeholderValue = regexp.MustCompile(`(?i)your|[<>${}]|xxx|example\.|\.\.\.`)
+var placeholderValue = regexp.MustCompile(`(?i)your|[<>${}\s]|xxx|example\.|\.\.\.`)
 
 // developmentValue returns the value that an env file gives a variable on a developer's computer, or "".
 func (f *frontEnd) developmentValue(name string) string {
 	for _, s := range f.settings[name] {
-		if !s.isForProduction() && !placeholderValue.MatchString(s.value) && !parseAddress(s.value).isRemote() {
-			return s.value
+		if !isForProduction(s) && !placeholderValue.MatchString(s.Value) && !isRemoteSetting(s) {
+			return s.Value
 		}
 	}
 	return ""
@@ -66,6 +70,10 @@ var (
 
 // serverFor returns the server whose address a variable holds, or nil if its name does not say that.
 func (r *router) serverFor(variable string) *server {
+	if variable == "BASE_URL" { // bundlers set it to the path of the pages
+		return nil
+	}
+
 	var found *server
 	for word := range strings.SplitSeq(variable, "_") {
 		named := slices.IndexFunc(r.servers, func(s *server) bool {
@@ -83,55 +91,94 @@ func (r *router) serverFor(variable string) *server {
 		}
 	}
 
-	if variable == "BASE_URL" { // bundlers set it to the path of the pages
-		return nil
-	}
-
 	return found
 }
 
-// completeVariables gives a default to each variable for the address of a server, unless the build finds a usable one.
-// It replaces an address on the internet, because that is the server of the project's author.
+// completeVariables makes the variables for the addresses of servers lead to the servers of the project.
 func (r *router) completeVariables(f *frontEnd) {
-	uses := slices.Concat(f.search("env.", variableUse), f.search("$env/static", svelteImport))
+	uses := map[string][]detect.Match{}
+	for _, m := range slices.Concat(f.search("env.", variableUse), f.search("$env/static", svelteImport)) {
+		uses[m.Groups[2]] = append(uses[m.Groups[2]], m)
+	}
 
-	var done []string
-	for _, use := range uses {
-		name := use.Groups[2]
-		s := r.serverFor(name)
-		if s == nil || slices.Contains(done, name) {
-			continue
-		}
-		done = append(done, name)
+	names := slices.Concat(slices.Collect(maps.Keys(uses)), slices.Collect(maps.Keys(f.settings)))
+	slices.Sort(names)
 
-		needsValue := slices.ContainsFunc(uses, func(m detect.Match) bool { return m.Groups[2] == name && m.Groups[3] == "" })
-		value := f.developmentValue(name)
-		remote := slices.IndexFunc(f.settings[name], func(s setting) bool { return parseAddress(s.value).isRemote() })
-
+	for _, name := range slices.Compact(names) {
+		remote := slices.IndexFunc(f.settings[name], isRemoteSetting)
 		switch {
-		case remote >= 0:
-			line := f.settings[name][remote]
-			if value == "" {
-				value = f.addressFor(name, s, parseAddress(line.value).path)
-			}
-			f.Project.Note(line.at, "%s leads to %s instead of %s; to change that, run: roboconf config set %s=ADDRESS",
-				name, s.Service, parseAddress(line.value).host, name)
-		case f.Description.Env[name] != "" || slices.ContainsFunc(f.settings[name], setting.isForProduction):
-			continue
-		case value == "" && needsValue:
-			value = f.addressFor(name, s, f.missingBase(name, s))
-			if use.Groups[1] != "" {
-				_, value, _ = strings.Cut(value, "://")
-			}
-			f.Project.Note(use.At, "%s has no value, so it gets %s, which leads to %s", name, value, s.Service)
-		case value == "":
-			continue
+		case remote >= 0 && (uses[name] != nil || image.IsPublic(name)):
+			r.replaceRemoteSetting(f, f.settings[name][remote])
+		case uses[name] != nil:
+			r.completeVariable(f, name, uses[name])
+		}
+	}
+}
+
+// ownSiteName matches the variables for the address of the front end itself.
+var ownSiteName = regexp.MustCompile(`SITE|CLIENT|FRONT|APP_URL$|PUBLIC_URL$`)
+
+// replaceRemoteSetting handles a variable with an address on the internet. If that is the server of the project's
+// author, the pages must not send the data of their users there.
+func (r *router) replaceRemoteSetting(f *frontEnd, line detect.Setting) {
+	remote := mention{parseAddress(line.Value), line.At}
+	value := f.developmentValue(line.Name)
+
+	s := r.serverFor(line.Name)
+	if known := f.findAddress(parseAddress(value)); known != nil {
+		s = known.server
+	}
+
+	switch {
+	case s == nil && hostingDomain.MatchString(remote.host) && !ownSiteName.MatchString(line.Name):
+		r.warnOfRemote(f, remote)
+		return
+	case s == nil:
+		return
+	case !f.Description.TakesPublicVariables(): // the project's own Dockerfile would ignore a default
+		r.replaceRemote(f, remote, s)
+		return
+	case value == "":
+		value = f.addressFor(line.Name, s, remote.path)
+	}
+
+	f.Project.Note(line.At, "%s leads to %s instead of %s; to change that, run: roboconf config set %s=ADDRESS",
+		line.Name, s.Service, remote.host, line.Name)
+	r.setAddress(f, detect.Setting{Name: line.Name, Value: value, At: line.At}, s)
+}
+
+// completeVariable gives a default to a variable for the address of a server, unless the build finds a value.
+func (r *router) completeVariable(f *frontEnd, name string, uses []detect.Match) {
+	s := r.serverFor(name)
+	hasValue := f.Description.Env[name] != "" || slices.ContainsFunc(f.settings[name], isForProduction)
+	if s == nil || hasValue {
+		return
+	}
+
+	first := uses[0]
+	value := f.developmentValue(name)
+	lacksDefault := slices.ContainsFunc(uses, func(m detect.Match) bool { return m.Groups[3] == "" })
+
+	if value == "" && lacksDefault {
+		value = f.addressFor(name, s, f.missingBase(name, s))
+		if hasScheme := first.Groups[1] != ""; hasScheme {
+			_, value, _ = strings.Cut(value, "://")
 		}
 
-		f.setDefault(name, value)
-		if a := parseAddress(value); a.port != 0 {
-			r.addAddress(f, mention{a, use.At}, s)
-		}
+		f.Project.Note(first.At, "%s has no value, so it gets %s, which leads to %s", name, value, s.Service)
+	}
+
+	if value != "" {
+		r.setAddress(f, detect.Setting{Name: name, Value: value, At: first.At}, s)
+	}
+}
+
+// setAddress gives a variable a default, and makes the address in it lead to a server.
+func (r *router) setAddress(f *frontEnd, setting detect.Setting, s *server) {
+	f.setDefault(setting.Name, setting.Value)
+
+	if a := parseAddress(setting.Value); a.port != 0 {
+		r.addAddress(f, mention{a, setting.At}, s)
 	}
 }
 
