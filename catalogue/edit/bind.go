@@ -265,11 +265,36 @@ func (b binder) addImport(name string) error {
 	return b.apply(refactor.AddEntry(b.Model(), c, "imports", b.prefixes[0]+".*"))
 }
 
+// singleOut returns consumers with the same meaning that name c itself, if c extends one of them that has no instances
+// of its own. That consumer is replaced by the components that extend it.
+func (b binder) singleOut(c *model.Component, consumers []string) []string {
+	g := b.graph()
+	super := g.Component(c.Extends.Name)
+	if super == nil || slices.Contains(consumers, c.Name) || !slices.Contains(consumers, super.Name) {
+		return consumers
+	}
+
+	for _, i := range model.Walk(b.Model().App.Instances) {
+		if i.Component == super.Name {
+			return consumers
+		}
+	}
+
+	consumers = slices.DeleteFunc(consumers, func(name string) bool { return name == super.Name })
+	for _, other := range g.Components() {
+		if other.Extends.Name == super.Name && !slices.Contains(consumers, other.Name) {
+			consumers = append(consumers, other.Name)
+		}
+	}
+
+	return consumers
+}
+
 // unbind removes c from the consumers of the binding at path. It deletes the binding if c was its only consumer.
 func (b binder) unbind(path string, c *model.Component) error {
 	g := b.graph()
 
-	consumers := b.consumersOf(path)
+	consumers := b.singleOut(c, b.consumersOf(path))
 	provider := g.Component(model.Find(b.Model().App.Instances, path).Component)
 	used := slices.DeleteFunc(bind.Needs(g, c), func(n bind.Need) bool {
 		return !bind.Publishes(g, provider, n.Prefix)

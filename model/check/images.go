@@ -178,13 +178,18 @@ func (s *checker) checkCopyWithoutImage(machine *model.Instance, at source.Place
 	}}
 }
 
-// isOnlyExtendedByImages reports whether all components that extend c are images. Images use nothing from the recipe of
-// c.
+// isOnlyExtendedByImages reports whether all components that extend c are images, or only group images. Images use
+// nothing from the recipe of c.
 func (s *checker) isOnlyExtendedByImages(c *model.Component) bool {
 	if len(s.result.Images) == 0 {
 		return false
 	}
+
+	usesRecipe := func(sub *model.Component) bool {
+		isGroup := s.graph.IsRoot(sub) && len(s.graph.Subs(sub)) > 0
+		return s.result.Images[sub.Name] == nil && !isGroup
+	}
+
 	subs := s.graph.Subs(c)
-	return len(subs) > 0 &&
-		!slices.ContainsFunc(subs, func(sub *model.Component) bool { return s.result.Images[sub.Name] == nil })
+	return len(subs) > 0 && !slices.ContainsFunc(subs, usesRecipe)
 }
