@@ -76,6 +76,7 @@ func TestWhatGetsTheVisitors(t *testing.T) {
 	for _, c := range []struct{ services, web, want string }{
 		{"App 4000:4000,9229:9229; DB 5432:5432; Admin 8080:8080 DB", "", "map[/app:4000]"},
 		{"App 8000:8000; Front 8080:80 App", "", "map[/front:80]"},
+		{"App 9229:9229; Front 3000:80,8000:8000 App", "", "map[/front:80]"},
 		{"Blog 80:80; Admin 8080:80", "", "map[/blog:80]"},
 		{"DB 5432:5432", "", "map[]"},
 		{"App 9229:9229; Admin 8080:8080", "", "web = admin:8080, web = none"},

@@ -75,6 +75,12 @@ func (c candidate) hasUsualHTTPPort() bool {
 	return usual(c.port.Machine) || usual(c.port.Host)
 }
 
+// isMainPort reports whether the port is port 80 of its machine, or the machine does not publish that port.
+func (c candidate) isMainPort() bool {
+	isHTTP := func(p model.PublishedPort) bool { return p.Machine == HTTPPort }
+	return isHTTP(c.port) || !slices.ContainsFunc(c.ports, isHTTP)
+}
+
 // candidatesOf returns the published TCP ports of machines. Replicas count only once.
 func candidatesOf(machines []machine) (list []candidate) {
 	for _, m := range machines {
@@ -171,7 +177,9 @@ func (s Settings) likelyCandidates(t *template.Template, machines []machine) (li
 	isOutermost := func(c candidate) bool {
 		return !slices.ContainsFunc(list, func(other candidate) bool { return other.importsFrom(g, c.machine) })
 	}
-	for _, better := range []func(candidate) bool{isFront, isOwn, isOutermost, candidate.hasUsualHTTPPort} {
+
+	preferences := []func(candidate) bool{isFront, isOwn, isOutermost, candidate.hasUsualHTTPPort, candidate.isMainPort}
+	for _, better := range preferences {
 		if preferred := filter(list, better); len(preferred) > 0 {
 			list = preferred
 		}
