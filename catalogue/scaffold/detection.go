@@ -32,7 +32,9 @@ type detection struct {
 
 // listFiles sets d.files. A project with its own Dockerfile may exceed the limits of that list, and then has no files.
 func (d *detection) listFiles(ctx context.Context, dockerfile string) error {
-	d.hasRun = true
+	if d.files != nil {
+		return nil
+	}
 
 	files, err := gitfiles.Files(ctx, d.root, workspace.ModelFolder)
 	if err != nil && dockerfile == "" {
@@ -81,6 +83,8 @@ func (d *detection) repository(dockerfile string) parts.Repository {
 
 // findParts implements compose.Source.Parts.
 func (d *detection) findParts(ctx context.Context, dockerfile string) (programs []*compose.Program, err error) {
+	d.hasRun = true
+
 	if err := d.listFiles(ctx, dockerfile); err != nil || len(d.From) > 0 {
 		return nil, err
 	}
@@ -107,6 +111,14 @@ func (d *detection) findParts(ctx context.Context, dockerfile string) (programs 
 	}
 
 	return programs, err
+}
+
+// findBuilt implements compose.Source.Built.
+func (d *detection) findBuilt(ctx context.Context, dir string) *compose.Program {
+	_ = d.listFiles(ctx, "") // a project that is too large has no files, and so no routes
+
+	p := parts.Built(d.repository(""), dir)
+	return &compose.Program{Description: p.Description, Project: p.Project, Part: p.Part}
 }
 
 // noteNewParts tells the user of an earlier model about the parts that a new model would have.
@@ -176,4 +188,15 @@ func (d *detection) notePartsWithoutService(ctx context.Context, app *compose.Ap
 			"not started: %s has no service for it; add one there, or run all parts without that file: %s",
 			app.Sources[0], "roboconf init --app "+strings.Join(folders, " --app "))})
 	}
+}
+
+// IsPart reports whether a folder, relative to a project, is one of several parts of that project.
+func IsPart(ctx context.Context, root, folder string) bool {
+	d := &detection{root: root}
+	if Find(root) == "" || d.listFiles(ctx, "") != nil {
+		return false
+	}
+
+	folders := parts.Folders(d.repository(""))
+	return len(folders) > 1 && slices.Contains(folders, filepath.ToSlash(folder))
 }

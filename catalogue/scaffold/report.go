@@ -27,8 +27,8 @@ func Summary(app *compose.Application) []i18n.Text {
 		from := s.Image
 		details := i18n.RawAll(s.Ports)
 
-		if s.Loads != "" {
-			from = truncateCommand(loadDescription(s).String())
+		if task := taskOf(s); task != "" {
+			from = truncateCommand(task.String())
 		} else if s.Command != "" {
 			from = truncateCommand(s.Command)
 		} else if s.Build != "" {
@@ -59,9 +59,9 @@ func Summary(app *compose.Application) []i18n.Text {
 		}
 
 		cells := i18n.Raw(row)
-		load := loadDescription(app.Services[n])
-		if before, after, ok := strings.Cut(row, load.String()); ok {
-			cells = i18n.Join("", i18n.Raw(before), load, i18n.Raw(after))
+		task := taskOf(app.Services[n])
+		if before, after, ok := strings.Cut(row, task.String()); ok && task != "" {
+			cells = i18n.Join("", i18n.Raw(before), task, i18n.Raw(after))
 		}
 
 		lines = append(lines, i18n.Join("", cells, lastColumn[n]))
@@ -121,12 +121,18 @@ func translatedTools(language string) i18n.Text {
 	return i18n.Join(", ", tools...)
 }
 
-// loadDescription describes a job that loads a file into an empty database, or applies a folder of migrations.
-func loadDescription(s compose.Service) i18n.Text {
-	if strings.HasSuffix(s.Loads, "/") {
+// taskOf describes a service whose command is generated, and would mean nothing to users. It returns "" for others.
+func taskOf(s compose.Service) i18n.Text {
+	switch {
+	case strings.HasSuffix(s.Loads, "/"):
 		return i18n.Textf("apply the new files in %s", s.Loads)
+	case s.Loads != "":
+		return i18n.Textf("load %s if there are no tables", s.Loads)
+	case s.ServesPages:
+		return "serve the static pages"
 	}
-	return i18n.Textf("load %s if there are no tables", s.Loads)
+
+	return ""
 }
 
 // truncateCommand shortens a command, so that its row fits on a screen of 80 columns.

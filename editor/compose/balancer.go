@@ -98,6 +98,18 @@ func (c *conversion) hasOneHostPort(s types.ServiceConfig) bool {
 	return p.Target != 0 && p.Published != "" && (p.Protocol == "" || p.Protocol == "tcp")
 }
 
+// balanceWebService decides whether the only web service of a Compose file gets a balancer.
+func (c *conversion) balanceWebService() {
+	if web := c.findWebService(); web != nil {
+		c.chooseBalancer(web.ServiceConfig)
+	}
+}
+
+// isPlain reports whether a service always runs, in a network of its own.
+func (s *service) isPlain() bool {
+	return s.replicas > 0 && len(s.Profiles) == 0 && s.NetworkMode == ""
+}
+
 // findWebService returns the service of a Compose file that a balancer can stand in front of, or nil if there is none or
 // the choice is unclear. Other services would call it by name, and so bypass the balancer.
 func (c *conversion) findWebService() *service {
@@ -110,8 +122,7 @@ func (c *conversion) findWebService() *service {
 	var suitable, built []*service
 	for _, s := range c.services {
 		isServer := services.KindOf(s.component, s.Image) != "" && s.Build == nil
-		isPlain := s.replicas > 0 && len(s.Profiles) == 0 && s.NetworkMode == ""
-		if !c.hasOneHostPort(s.ServiceConfig) || !isPlain || isServer || isCalled(s) {
+		if !c.hasOneHostPort(s.ServiceConfig) || !s.isPlain() || isServer || isCalled(s) {
 			continue
 		}
 
@@ -145,7 +156,8 @@ func mayHoldDatabase(v types.ServiceVolumeConfig) bool {
 
 // publishPorts sets the recipe key through which clients reach a service.
 func (c *conversion) publishPorts(s *service) {
-	s.isBackend = c.app.Balanced == s.Name || s.isRouted()
+	s.route = c.findRoute(s.Name)
+	s.isBackend = c.app.Balanced == s.Name || s.route != nil
 	if s.isBackend {
 		s.setKey(image.KeyWeb, strconv.Itoa(s.port))
 	} else {
@@ -185,9 +197,14 @@ func (c *conversion) balancerDefinitions(web *service) (graph, instances string)
 	port := web.Ports[0]
 	port.Target = balancerPort
 
+	ports := []string{formatShortPort(port)}
+	for _, direct := range c.directPorts {
+		ports = append(ports, formatShortPort(direct))
+	}
+
 	machine := c.freeModelName("BalancerMachine")
 	component := balancerComponents[c.app.Balancer]
 	return fmt.Sprintf(machineText, machine, machineComponent, component),
 		fmt.Sprintf(balancerInstance, machine, c.freeModelName(balancerName),
-			formatShortPort(port), component, c.app.Balancer)
+			strings.Join(ports, ", "), component, c.app.Balancer)
 }

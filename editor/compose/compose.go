@@ -74,6 +74,9 @@ type Source struct {
 	// parts, or its only part in a subfolder: servers first, and front ends last. If it is nil or returns no program,
 	// Describe is called.
 	Parts func(dockerfile string) ([]*Program, error)
+	// Built returns the code in a folder below Root from which a Compose file builds a service. Only the role of its
+	// description is used. If Built is nil, the services get no routes.
+	Built func(dir string) *Program
 	// PrefersParts means that the user has chosen parts. Compose files that describe more than servers are then not used.
 	PrefersParts bool
 	// Shared generates ProgramComponent even if the program needs no service.
@@ -162,6 +165,8 @@ type Service struct {
 	Command string
 	// Loads is the file that a generated job loads into an empty database. Such a job has no Command.
 	Loads string
+	// ServesPages means that Command only starts the generated server of static pages.
+	ServesPages bool
 	// Copies is the number of instances of the service.
 	Copies int
 	Job    bool
@@ -269,6 +274,8 @@ type conversion struct {
 	programs   []*program // empty if the Compose files describe everything
 	app        *Application
 	refusalErr error // the first setting that Compose would refuse when starting a service
+	// directPorts lists the ports that the balancer publishes in place of the servers behind it.
+	directPorts []types.ServicePortConfig
 	// agentTemplates holds the values of variables in which the conversion itself has written {{name}}.
 	agentTemplates map[string]bool
 }
@@ -298,8 +305,8 @@ func (c *conversion) run() (*Application, error) {
 
 	if len(c.programs) > 0 {
 		c.shareSecrets()
-	} else if web := c.findWebService(); web != nil {
-		c.chooseBalancer(web.ServiceConfig)
+	} else if !c.routeServices() {
+		c.balanceWebService()
 	}
 
 	for _, s := range c.services {
@@ -368,6 +375,7 @@ func (c *conversion) refuse(s *service, key string, reason i18n.Text) {
 type service struct {
 	types.ServiceConfig
 	program                      *program // nil unless the service is a process of the project's own program
+	route                        *Route   // nil unless the service is one of several behind the balancer
 	component, machine, instance string
 	replicas                     int
 	port                         int // the first port of the container, or 0

@@ -118,6 +118,8 @@ func (c *conversion) waitForAllJobs() {
 		return !slices.ContainsFunc(p.Needs, func(n detect.Need) bool { return n.Service.IsSQL() })
 	})
 
+	c.offerSeparateDatabases(sharing)
+
 	last := ""
 	for _, p := range sharing {
 		for _, job := range p.jobs {
@@ -132,6 +134,31 @@ func (c *conversion) waitForAllJobs() {
 				c.waitForJob(name, last)
 			}
 		}
+	}
+}
+
+// offerSeparateDatabases adds a finding for each further program that migrates the database that the programs share.
+func (c *conversion) offerSeparateDatabases(sharing []*program) {
+	migrating := slices.DeleteFunc(slices.Clone(sharing), func(p *program) bool { return len(p.jobs) == 0 })
+	for n, p := range migrating {
+		if n == 0 {
+			continue
+		}
+
+		at := Position(p.Part.Locate(detect.Place{File: p.Project.Manifest}))
+		first := migrating[0].Part.Folder + "/"
+		database := p.Needs[slices.IndexFunc(p.Needs, func(n detect.Need) bool { return n.Service.IsSQL() })].Service
+
+		if !slices.Contains(p.facets, database.Facet()) {
+			c.noteAt(at, "", ToDo, "", "this part and %s migrate the same database; if they need separate ones, create "+
+				"another, and change its name in the recipes of this part, in roboconf/graph", first)
+			continue
+		}
+
+		name := p.Part.ServiceName(detect.WebProcess)
+		p.component = componentName(name) + ProgramComponent
+		c.noteAt(at, "", ToDo, "", "this part and %s migrate the same database; if they need separate ones, run: "+
+			"roboconf add %s --as %s --for %s", first, database, name+"-db", p.component)
 	}
 }
 

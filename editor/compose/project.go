@@ -58,6 +58,8 @@ type program struct {
 	schedulers []string
 	// schema is the job that creates the tables, or nil.
 	schema *process
+	// component is the name of a component that only the processes of this program extend, or "" if there is none.
+	component string
 	// routes is nil unless the program is one of several behind the balancer.
 	routes *routes.Backend
 }
@@ -165,14 +167,17 @@ func (c *conversion) addProgram(p *program) error {
 	}
 
 	for _, f := range p.Project.Findings {
-		fate := Changed
-		if f.Urgent {
-			fate = ToDo
-		}
-		c.noteAt(Position(p.Part.Locate(f.At)), "", fate, "", "%s", f.Text)
+		c.noteAt(Position(p.Part.Locate(f.At)), "", fateOf(f), "", "%s", f.Text)
 	}
 
 	return nil
+}
+
+func fateOf(f detect.Finding) Fate {
+	if f.Urgent {
+		return ToDo
+	}
+	return Changed
 }
 
 // readDockerfile returns the program's parsed Dockerfile and its path. A generated Dockerfile is added to the files of

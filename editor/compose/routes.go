@@ -46,11 +46,12 @@ func (c *conversion) findRoutes() {
 	for n, backend := range routes.Find(parts) {
 		p := c.programs[n]
 		p.routes = backend
-		if p.isGenerated() && p.Project.Port == 0 {
-			p.Port = cmp.Or(backend.Port, p.Port)
+		if hasFixedPort := !p.isGenerated() || p.Project.Port != 0; hasFixedPort {
+			continue
 		}
 
-		for p.isGenerated() && p.Project.Port == 0 && slices.Contains(backend.Relays, p.Port) {
+		p.Port = cmp.Or(backend.Port, p.Port)
+		for slices.Contains(backend.Relays, p.Port) {
 			p.Port++
 		}
 	}
@@ -144,18 +145,23 @@ func (c *conversion) relayParts() {
 	}
 }
 
-// isRouted reports whether a service is one of several behind the balancer.
-func (s *service) isRouted() bool {
-	return s.program != nil && s.program.routes != nil && s.program.web == s.Name
+// findRoute returns the route of a service, or nil if it has none.
+func (c *conversion) findRoute(service string) *Route {
+	for n, r := range c.app.Routes {
+		if r.Service == service {
+			return &c.app.Routes[n]
+		}
+	}
+	return nil
 }
 
 // routeExports returns the lines of a component that tell the balancer which requests it gets.
 func (s *service) routeExports() string {
-	if !s.isRouted() {
+	b := s.route
+	if b == nil {
 		return ""
 	}
 
-	b := s.program.routes
 	var paths, ports []string
 	for _, p := range b.Paths {
 		paths = append(paths, p.String())

@@ -3,6 +3,7 @@ package compose
 import (
 	"archive/zip"
 	"bytes"
+	"cmp"
 	"fmt"
 	"io/fs"
 	"regexp"
@@ -45,6 +46,12 @@ func (c *conversion) generateFiles() {
 		graph += "}\n"
 	}
 
+	for _, p := range c.programs {
+		if p.component != "" {
+			graph += fmt.Sprintf("\n%s {\n\textends: %s;\n}\n", p.component, ProgramComponent)
+		}
+	}
+
 	for _, s := range c.services {
 		if s.Name == c.app.Balanced {
 			machine, instance := c.balancerDefinitions(s)
@@ -73,6 +80,7 @@ func (c *conversion) generateFiles() {
 		if s.program != nil {
 			added := &c.app.Services[len(c.app.Services)-1]
 			added.Command = s.program.commands[s.Name]
+			added.ServesPages = s.program.PagesDir != "" && strings.HasPrefix(added.Command, "nginx ")
 			added.Loads = s.program.sqlFiles[s.Name]
 		}
 	}
@@ -95,7 +103,7 @@ func (s *service) componentDefinitions(extendsProgram bool) string {
 	var b strings.Builder
 	kind := "installer: script"
 	if extendsProgram {
-		kind = "extends: " + ProgramComponent
+		kind = "extends: " + cmp.Or(s.program.component, ProgramComponent)
 	}
 
 	if s.isBackend {

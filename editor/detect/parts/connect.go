@@ -99,7 +99,6 @@ func isNameTaken(name string, parts []Part) bool {
 func connect(parts []Part) {
 	for n, p := range parts {
 		dropSharedMigration(p, parts[:n])
-		warnOfSharedDatabase(p, parts[:n])
 
 		for _, front := range parts {
 			if p.Description.Role() == detect.Server && p.Dockerfile == "" && servesPagesOf(p, front) {
@@ -116,20 +115,6 @@ func dropSharedMigration(p Part, earlier []Part) {
 		if other.Dir == p.Dir && other.Description.Release == p.Description.Release {
 			p.Description.Release = ""
 		}
-	}
-}
-
-// warnOfSharedDatabase adds a finding if two parts migrate the database that all parts share.
-func warnOfSharedDatabase(p Part, earlier []Part) {
-	migrates := func(p Part) bool {
-		return p.Description.Release != "" &&
-			slices.ContainsFunc(p.Description.Needs, func(n detect.Need) bool { return n.Service.IsSQL() })
-	}
-
-	if at := slices.IndexFunc(earlier, migrates); at >= 0 && migrates(p) {
-		p.Project.Warn(detect.Place{File: p.Project.Manifest},
-			"this part and %s migrate the same database; if they need separate ones, give one of them another with: %s",
-			earlier[at].Folder+"/", "roboconf add postgresql --for SERVICE")
 	}
 }
 

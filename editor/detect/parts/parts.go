@@ -267,6 +267,15 @@ func (r Repository) describe(c candidate, candidates []candidate, own detect.Cho
 	return part, err
 }
 
+// Built returns the part in a folder from which a Compose file builds an image. Its description only has its role.
+func Built(r Repository, dir string) Part {
+	return Part{
+		Part:        detect.Part{Dir: dir, Folder: dir},
+		Project:     r.project(dir, nil, detect.Choices{IsPart: true}),
+		Description: &detect.Description{HasPages: r.hasPages(candidate{dir: dir})},
+	}
+}
+
 // hasPages reports whether a part with its own Dockerfile is a front end.
 func (r Repository) hasPages(c candidate) bool {
 	d, _ := detect.Describe(all.Languages(), r.project(c.dir, nil, detect.Choices{App: c.app, IsPart: true}))

@@ -1,0 +1,181 @@
+package compose
+
+import (
+	"cmp"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/editor/detect/routes"
+)
+
+// routeServices looks for a front end among the services of a Compose file whose pages call other services on
+// localhost. That only works on the computer that runs them. If the user has chosen nginx, routeServices puts these
+// services behind it; otherwise it adds a finding. It reports whether the choice of the balancer is settled.
+func (c *conversion) routeServices() bool {
+	parts := c.publishedParts()
+	for _, frontEnd := range parts {
+		if frontEnd.Description.Role() != detect.FrontEnd {
+			continue
+		}
+
+		c.noteViteHosts(frontEnd)
+
+		servers, first := calledServers(frontEnd, parts)
+		if servers == nil {
+			continue
+		}
+
+		if c.source.Balancer == Nginx {
+			c.balanceServices(frontEnd, servers)
+			return true
+		}
+
+		c.noteAt(c.positionIn(frontEnd, first.At), frontEnd.Service, ToDo, "",
+			"the pages call localhost:%d, so they only work on this computer; before you deploy, run: "+
+				"roboconf init --balancer nginx", first.Port)
+
+		return c.source.Balancer == ProposeBalancer
+	}
+
+	return false
+}
+
+// publishedParts returns the services that the project builds and that publish one port, if there are several.
+func (c *conversion) publishedParts() (parts []*routes.Part) {
+	published := slices.DeleteFunc(slices.Clone(c.services), func(s *service) bool {
+		return s.Build == nil || !s.isPlain() || !c.hasOneHostPort(s.ServiceConfig)
+	})
+	if len(published) < 2 || c.source.Built == nil || c.source.EarlierModel {
+		return nil
+	}
+
+	for _, s := range published {
+		dir := c.codeFolder(s)
+		port := portNumber(c.resolveVariables(s.Ports[0].Published))
+		if !filepath.IsLocal(dir) || port == 0 {
+			continue
+		}
+
+		p := c.source.Built(dir)
+		parts = append(parts, &routes.Part{
+			Part:        p.Part,
+			Service:     s.Name,
+			Project:     p.Project,
+			Description: p.Description,
+			Published:   uint16(port),
+			Variables:   c.writtenVariables(s),
+		})
+	}
+
+	return parts
+}
+
+// codeFolder returns the folder with the code of a service, relative to the project, or "" if it is not on this
+// computer. That is the context of its build, or the package that has its Dockerfile.
+func (c *conversion) codeFolder(s *service) string {
+	_, context := c.recipePath(cmp.Or(s.Build.Context, "."))
+	if context == "" {
+		return ""
+	}
+
+	beside := filepath.Dir(filepath.Join(context, c.resolveVariables(cmp.Or(s.Build.Dockerfile, "Dockerfile"))))
+	if isFile(filepath.Join(beside, "package.json")) {
+		return relativePath(c.source.Root, beside)
+	}
+
+	return relativePath(c.source.Root, context)
+}
+
+// writtenVariables returns the variables and the build arguments that the Compose file gives a service.
+func (c *conversion) writtenVariables(s *service) map[string]string {
+	variables := map[string]string{}
+	for _, values := range []types.MappingWithEquals{s.Environment, s.Build.Args} {
+		for name, value := range values { // any order: each has its own name
+			if value != nil {
+				variables[name] = c.resolveVariables(strings.TrimSuffix(*value, passMark))
+			}
+		}
+	}
+
+	return variables
+}
+
+// calledServers returns the servers whose published ports the pages of a front end call, and the first such call.
+func calledServers(frontEnd *routes.Part, parts []*routes.Part) (servers []*routes.Part, first routes.LocalCall) {
+	for _, call := range routes.LocalCalls(frontEnd) {
+		for _, p := range parts {
+			if p.Published == call.Port && p.Description.Role() == detect.Server && !slices.Contains(servers, p) {
+				servers = append(servers, p)
+				first = cmp.Or(first, call)
+			}
+		}
+	}
+
+	return servers, first
+}
+
+// balanceServices puts a front end and its servers behind nginx, which publishes the ports of all of them.
+func (c *conversion) balanceServices(frontEnd *routes.Part, servers []*routes.Part) {
+	parts := append(slices.Clone(servers), frontEnd)
+	for n, backend := range routes.Find(parts) {
+		p := parts[n]
+		backend.DirectPorts = nil
+
+		if p != frontEnd {
+			backend.DirectPorts = []uint16{p.Published}
+
+			port := c.findService(p.Service).Ports[0]
+			port.Target = uint32(p.Published)
+			c.directPorts = append(c.directPorts, port)
+		}
+
+		c.app.Routes = append(c.app.Routes, Route{Service: p.Service, Backend: *backend})
+	}
+
+	for _, p := range parts {
+		for _, f := range p.Project.Findings {
+			c.noteAt(c.positionIn(p, f.At), p.Service, fateOf(f), "", "%s", f.Text)
+		}
+	}
+
+	c.app.Balancer = Nginx
+	c.app.Balanced = frontEnd.Service
+}
+
+// positionIn returns the position of a place in the code of a service. A place without a file is in the Compose file.
+func (c *conversion) positionIn(p *routes.Part, at detect.Place) Position {
+	if at.File == "" {
+		return c.lines.findKey(p.Service, "build")
+	}
+	return Position(p.Locate(at))
+}
+
+// viteHostsVariable adds a name to the option server.allowedHosts of Vite.
+const viteHostsVariable = "__VITE_ADDITIONAL_SERVER_ALLOWED_HOSTS"
+
+// noteViteHosts adds a finding if a front end runs the development server of Vite, which only answers for localhost.
+func (c *conversion) noteViteHosts(p *routes.Part) {
+	s := c.findService(p.Service)
+	command := strings.Join(s.Command, " ")
+	if d, _ := c.serviceDockerfile(s); d != nil {
+		command = cmp.Or(command, d.command.text)
+	}
+
+	for _, file := range p.Project.Glob("vite.config.*") {
+		allowsHosts := strings.Contains(p.Project.Code(file), "allowedHosts") || p.Variables[viteHostsVariable] != ""
+		if viteCommand.MatchString(command) && !allowsHosts {
+			c.noteAt(Position{File: path.Join(p.Dir, file)}, p.Service, Changed, "",
+				"Vite's own server refuses domains that it does not know; before you deploy, list yours in "+
+					"server.allowedHosts here, or serve the built pages")
+		}
+	}
+}
+
+// viteCommand matches a command that usually starts a server of Vite.
+var viteCommand = regexp.MustCompile(`\b(vite|(npm|pnpm|yarn|bun)\W+(run\W+)?(dev|preview))\b`)
