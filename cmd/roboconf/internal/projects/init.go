@@ -20,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/gitfiles"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/tui"
@@ -65,7 +66,7 @@ func InitCommand(s cli.Streams) *cobra.Command {
 				}
 			}
 
-			return o.run(cmd.Context(), s, projectFolder(args))
+			return o.run(cmd.Context(), s, chooseRoot(cmd.Context(), s, args))
 		},
 	}
 
@@ -110,6 +111,48 @@ func projectFolder(args []string) string {
 	}
 
 	return dir
+}
+
+// chooseRoot is like projectFolder, but knows the parts of a repository. In a part, it prefers the repository if that has
+// a model, and otherwise tells the user about it.
+func chooseRoot(ctx context.Context, s cli.Streams, args []string) string {
+	root := projectFolder(args)
+	if len(args) > 0 || root != "." {
+		return root
+	}
+
+	switch whole := repositoryAbove(ctx); {
+	case whole == "":
+	case hasModel(whole):
+		return whole
+	default:
+		s.Notify("this folder is only one part of its repository; to run all parts together, use: roboconf init %s", whole)
+	}
+
+	return root
+}
+
+// repositoryAbove returns the relative path of the project of which the current folder is one of several parts. It
+// returns "" if there is none in the same git repository, or if the current folder has a model of its own.
+func repositoryAbove(ctx context.Context) string {
+	dir, err := os.Getwd()
+	if err != nil || hasModel(".") {
+		return ""
+	}
+
+	top := gitfiles.WorkTree(dir)
+	up, folder := ".", "."
+	for dir != top && dir != filepath.Dir(dir) {
+		folder = filepath.Join(filepath.Base(dir), folder)
+		dir = filepath.Dir(dir)
+		up = filepath.Join(up, "..")
+
+		if scaffold.IsPart(ctx, dir, folder) {
+			return up
+		}
+	}
+
+	return ""
 }
 
 func (o initOptions) run(ctx context.Context, s cli.Streams, root string) error {
