@@ -178,15 +178,18 @@ func (p *project) request(path string) (string, error) {
 }
 
 // withVisitor makes a change while a client asks for the first page. No request may fail.
-func (p *project) withVisitor(change func()) {
+func (p *project) withVisitor(change func()) { p.withVisitorOf([]string{"/"}, change) }
+
+// withVisitorOf is like withVisitor, for a client that asks for some paths in turn.
+func (p *project) withVisitorOf(paths []string, change func()) {
 	var visitor sync.WaitGroup
 	done := make(chan struct{})
 	defer visitor.Wait()
 	defer close(done)
 
 	visitor.Go(func() {
-		for {
-			if _, err := p.request("/"); err != nil {
+		for n := 0; ; n++ {
+			if _, err := p.request(paths[n%len(paths)]); err != nil {
 				p.t.Errorf("a request failed during the change: %v", err)
 				return
 			}

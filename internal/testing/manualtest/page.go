@@ -26,11 +26,12 @@ const (
 	Lab     Bed = "lab"      // the running lab of that project
 	SoakLab Bed = "soak-lab" // like Lab, but run by make soak
 	Empty   Bed = "empty"    // an empty folder and an engine, in make soak
+	Parts   Bed = "parts"    // a repository with a front end and an API, before init, in make soak
 	Repair  Bed = "repair"   // an empty folder and an engine; the test waits for the repair of a destroyed machine
 	Server  Bed = "server"   // the tutorial's project and bare hosts, in make soak
 )
 
-var beds = []Bed{None, Files, Lab, SoakLab, Empty, Repair, Server}
+var beds = []Bed{None, Files, Lab, SoakLab, Empty, Parts, Repair, Server}
 
 // Step is a command with its expected output, or lines to append to a file. A step with neither Command nor File
 // contains more output of the command that is still running.
