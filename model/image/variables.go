@@ -75,6 +75,9 @@ func IsPublic(name string) bool { return publicPattern.MatchString(name) }
 // variable that has a value.
 const PublicComment = "# public variables"
 
+// LabArgument is the build argument that is "true" in a lab, if the Dockerfile declares it.
+const LabArgument = "ROBOCONF_LAB"
+
 // PlaceholderHost is the host in the addresses that a build gets in place of those of the services. It never resolves
 // (RFC 6761), and shows in the error of a build that connects to it.
 const PlaceholderHost = "not-running-during-build.invalid"

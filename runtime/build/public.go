@@ -14,7 +14,8 @@ import (
 )
 
 // addPublicArgs passes the public variables of the program to its build, if the recipe asks for that. A variable without
-// a value is not passed, so it stays undefined. The program must have been read.
+// a value is not passed, so it stays undefined. In a lab, it also passes image.LabArgument. The program must have been
+// read.
 func (c *component) addPublicArgs() {
 	if c.build == nil || !parseValue(c, image.KeyBuildPublic, scalar.Bool) {
 		return
@@ -23,6 +24,11 @@ func (c *component) addPublicArgs() {
 	text, _ := readText(c.build.Dockerfile) // The build reports a Dockerfile that cannot be read.
 	takesAll := c.build.Program != "" || slices.ContainsFunc(strings.Split(text, "\n"), isPublicComment)
 	declared := dockerfile.Parse(text).Arguments()
+
+	if _, isSet := c.build.Args[image.LabArgument]; !isSet && c.Environment == "" &&
+		slices.Contains(declared, image.LabArgument) {
+		c.build.Args[image.LabArgument] = "true"
+	}
 
 	values := c.publicVariables()
 	for _, name := range slices.Sorted(maps.Keys(values)) {

@@ -64,6 +64,18 @@ func TestAnOwnDockerfileGetsThePublicVariablesThatItDeclares(t *testing.T) {
 	same(t, "a warning", strings.Contains(notes, "ARG VITE_PART  Dockerfile"), true)
 }
 
+func TestOnlyTheBuildForALabGetsTheLabArgument(t *testing.T) {
+	f := newFixture(t, texts{"web": "build = .\nbuild.public = true"},
+		texts{"Dockerfile": "FROM scratch\nARG ROBOCONF_LAB\nRUN build\n"})
+
+	f.lock()
+	same(t, "the lab", f.lastBuild().Args, texts{"ROBOCONF_LAB": "true"})
+
+	f.Environment = "prod"
+	f.lock()
+	same(t, "an environment", f.lastBuild().Args, texts{})
+}
+
 func TestPublicVariablesNeedTheirKey(t *testing.T) {
 	f := newFixture(t, texts{"web": "build = .\nenv-files = .env"},
 		texts{".env": "VITE_A=a\n", "Dockerfile": "FROM scratch\nARG VITE_A\n"})
