@@ -152,7 +152,7 @@ func EnvOf(machine []string) []string {
 	p, _ := Decode(value) // the agent reports a damaged value
 	return slices.DeleteFunc(p.Env, func(variable string) bool {
 		name, value, _ := strings.Cut(variable, "=")
-		return len(p.references(name, value)) > 0 || proxiedSection.MatchString(value)
+		return len(p.references(name, value)) > 0 || proxiedSection.MatchString(value) || labSection.MatchString(value)
 	})
 }
 

@@ -39,6 +39,8 @@ var (
 	publicTags = []string{PublicOrigins, PublicURL, PublicHosts, PublicHTTPS, Proxied}
 	// proxiedSection matches a value that only applies with a proxy (#) or without one (^).
 	proxiedSection = regexp.MustCompile(`^\{\{([#^])` + Proxied + `\}\}(.*)\{\{/` + Proxied + `\}\}$`)
+	// labSection matches a value that only applies in a lab.
+	labSection = regexp.MustCompile(`^\{\{#` + LabVariable + `\}\}(.*)\{\{/` + LabVariable + `\}\}$`)
 )
 
 // PublicTagsIn returns the names of the tags in a value that describe how visitors reach the application.
@@ -66,6 +68,9 @@ func (p Program) publicValues(machine []string) map[string]string {
 
 	maps.Copy(vars, p.Configured)
 	values := map[string]string{Proxied: strconv.FormatBool(vars[ForwardedVariable] == "*")}
+	if vars[LabVariable] == "true" {
+		values[LabVariable] = "true"
+	}
 
 	var origins, hosts []string
 	for item := range strings.SplitSeq(cmp.Or(p.Configured[OriginsSetting], vars[PublicOrigins]), ",") {
@@ -93,6 +98,13 @@ func (p Program) publicValues(machine []string) map[string]string {
 
 // applyPublic returns the value of a variable without its section, and whether the program gets the variable.
 func (p Program) applyPublic(variable, value string, public map[string]string) (_ string, applies bool) {
+	if section := labSection.FindStringSubmatch(value); section != nil {
+		if public[LabVariable] != "true" {
+			return "", false
+		}
+		value = section[1]
+	}
+
 	if section := proxiedSection.FindStringSubmatch(value); section != nil {
 		if wantsProxy := section[1] == "#"; strconv.FormatBool(wantsProxy) != public[Proxied] {
 			return "", false

@@ -55,3 +55,14 @@ func TestTagsOfThePublicAddress(t *testing.T) {
 		t.Error("the address is the same for all instances, so it must not keep a successor from staying")
 	}
 }
+
+func TestValueThatOnlyALabGets(t *testing.T) {
+	p := Program{Env: []string{"NODE_ENV={{#ROBOCONF_LAB}}development{{/ROBOCONF_LAB}}"}}
+
+	for lab, want := range map[string]string{"true": "NODE_ENV=development", "": "NODE_ENV=production"} {
+		machine := []string{"NODE_ENV=production", LabVariable + "=" + lab}
+		if env := p.Environ(machine, "/", func(string) (string, bool) { return "", false }); !slices.Contains(env, want) {
+			t.Errorf("with %s=%s, the program gets %v", LabVariable, lab, env)
+		}
+	}
+}
