@@ -21,7 +21,13 @@ func projectNameForFolder(dir string) string {
 func applicationName(project, dir string) string {
 	folder := filepath.Base(dir)
 	lostLetters := strings.ContainsFunc(folder, func(r rune) bool { return r > unicode.MaxASCII })
-	if !lostLetters || project != projectNameForFolder(dir) {
+	isFromFolder := project == projectNameForFolder(dir)
+
+	if project != "" && unicode.IsDigit(rune(project[0])) { // Compose allows that, but a model does not
+		project = "app-" + project
+	}
+
+	if !lostLetters || !isFromFolder {
 		return project
 	}
 

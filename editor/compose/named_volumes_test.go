@@ -82,6 +82,9 @@ func TestFoldersInAnyScriptGetDifferentNames(t *testing.T) {
 	if name := nameOf("My Shop"); name != "myshop" {
 		t.Errorf("a name in ASCII became %s", name)
 	}
+	if name := nameOf("2048"); name != "app-2048" {
+		t.Errorf("a name that begins with a digit became %s", name)
+	}
 	if name := applicationName("chosen", "/home/магазин"); name != "chosen" {
 		t.Errorf("the name of the Compose file became %s", name)
 	}
