@@ -86,7 +86,7 @@ func (p *Project) completeVariables(d *Description, preset ...string) {
 
 	for _, v := range reads {
 		isInSample := slices.ContainsFunc(sample, func(s Setting) bool { return s.Name == v.Name })
-		isNeeded := v.Required || (isInSample && (v.Secret || image.IsPublic(v.Name)))
+		isNeeded := v.Required || (isInSample && (v.Secret || image.IsPublic(v.Name)) && !p.isOptionalInLaravel(v))
 		if isNeeded && !supplied(v.Name) && !systemSetting.MatchString(v.Name) && !isForTests(v.Name) {
 			d.Missing = append(d.Missing, v)
 		}
@@ -95,6 +95,12 @@ func (p *Project) completeVariables(d *Description, preset ...string) {
 	if runsCode {
 		d.buildVariables = Steps(p.placeholders(d, reads, addresses), If(p.Has("package.json"), BuildVariables()))
 	}
+}
+
+// isOptionalInLaravel reports whether a variable is one that each new project of Laravel lists, and few use.
+func (p *Project) isOptionalInLaravel(v Variable) bool {
+	names := strings.Fields("AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY MAIL_PASSWORD REDIS_PASSWORD VITE_APP_NAME")
+	return p.Has("artisan") && slices.Contains(names, v.Name)
 }
 
 // usualPorts holds the scheme and the port of each service, which are the same for every server.
@@ -183,4 +189,20 @@ func (p *Project) placeholders(d *Description, reads []Variable, addresses map[s
 func (p *Project) warnOfInlined(v Variable) {
 	p.Warn(v.At, "the build would write %s into the image, so it does not get it; read it when the program runs, "+
 		"from process.env or $env/dynamic/private", v.Name)
+}
+
+// inLab is the condition that a build is for a lab.
+const inLab = `[ "$` + image.LabArgument + `" = true ]`
+
+// OrInLab returns a line that runs fallback if line fails in the build for a lab. Its step needs DeclareLab.
+func OrInLab(line, fallback string) string {
+	return "{ " + line + " || { " + inLab + " && echo 'Building again without checks. A release would fail.' && " +
+		fallback + "; }; }"
+}
+
+// DeclareLab returns the step that the results of OrInLab among the given lines need.
+func DeclareLab(lines []string) Step {
+	return If(slices.ContainsFunc(lines, func(line string) bool { return strings.Contains(line, inLab) }),
+		Comment("If the build fails in a lab, it runs again without the checks that a development server skips."),
+		instruction("ARG %s", image.LabArgument))
 }

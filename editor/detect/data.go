@@ -108,7 +108,7 @@ func (p *Project) findData(d *Description) {
 	if p.codeContains("sqlite") {
 		for _, m := range p.Search(databaseFile) {
 			if !strings.HasPrefix(m.Groups[1], "django.") { // the name of Django's database backend
-				add(m.At, m.Groups[1])
+				add(m.At, p.databasePath(m))
 			}
 		}
 	}
@@ -118,6 +118,25 @@ func (p *Project) findData(d *Description) {
 			add(at, file)
 		}
 	}
+}
+
+// databasePath returns the path of the file in a match of databaseFile, with the folders that its line joins it to.
+func (p *Project) databasePath(m Match) string {
+	name := m.Groups[1]
+	if p.EarlierModel {
+		return name
+	}
+
+	if path.Ext(m.At.File) == ".prisma" && !path.IsAbs(name) { // Prisma starts at the folder of its schema
+		return path.Join(path.Dir(m.At.File), name)
+	}
+
+	joined := regexp.MustCompile(`(?:join|Join|resolve)\(.*?(` + leadingPathParts + `["']` + regexp.QuoteMeta(name) + `["'])`)
+	if found := joined.FindStringSubmatch(p.LineAt(m.At)); found != nil {
+		return joinQuotedParts(found[1])
+	}
+
+	return name
 }
 
 // codeContains reports whether the code contains a word, ignoring case.

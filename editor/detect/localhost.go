@@ -73,12 +73,30 @@ func (p *Project) findLocalServers(d *Description) {
 			l = nil
 		}
 
+		if l == nil && !slices.ContainsFunc(urls, p.readsVariable) {
+			p.warnOfRemoteServer(need.Service)
+		}
+
 		if need.Service == MongoDB && d.LegacyMongoDB {
 			l = cmp.Or(l, &Local{})
 			l.Legacy = true
 		}
 
 		d.Needs[n].Local = l
+	}
+}
+
+// remoteURL matches the URL of a server on the internet, with an account. Its groups are the server and the host.
+var remoteURL = regexp.MustCompile(schemes + `[\w+]*://[^\s:@/]+:[^\s@/]+@((?:[\w-]+\.)+[a-z]{2,})\b`)
+
+// warnOfRemoteServer adds a finding if the code has the fixed address of a server that belongs to its author.
+func (p *Project) warnOfRemoteServer(s Service) {
+	for _, m := range p.searchHardCoded(remoteURL) {
+		if named, _ := ServiceNamed(m.Groups[1]); named == s && !exampleHost.MatchString(m.Groups[2]) {
+			p.Warn(m.At, "the program connects to %s, and not to its own %s; read the address from the variable %s here",
+				m.Groups[2], s, s.URLVariable())
+			return
+		}
 	}
 }
 

@@ -28,6 +28,14 @@ func unlessProxied(value string) string {
 	return "{{^ROBOCONF_PROXIED}}" + value + "{{/ROBOCONF_PROXIED}}"
 }
 
+// SetInLab gives a variable a value that only applies in a lab.
+func (d *Description) SetInLab(name, value string) {
+	if d.Address == nil {
+		d.Address = map[string]string{}
+	}
+	d.Address[name] = "{{#ROBOCONF_LAB}}" + value + "{{/ROBOCONF_LAB}}"
+}
+
 // proxyRule says what a library needs to see the scheme and the host name that visitors use.
 type proxyRule struct {
 	name string

@@ -41,6 +41,10 @@ func (d *Description) urlVariables(p *Project, s Service) []string {
 		}
 	}
 
+	if s.IsSQL() {
+		unusual = append(unusual, p.unusualSQLVariables()...)
+	}
+
 	if s == MongoDB {
 		unusual = append(unusual, p.namesMatching(mongoURL)...)
 		if !d.needsSQL() && !p.codeContains("sqlite") {
@@ -125,6 +129,17 @@ func (d *Description) Bindings(p *Project, s Service) map[string]string {
 				variables[name] = part
 			}
 		}
+
+		// Programs insert this value into their URL, which is invalid without it.
+		for _, name := range []string{prefix + "SSLMODE", prefix + "SSL_MODE"} {
+			if s == PostgreSQL && !p.EarlierModel && p.readsVariable(name) {
+				variables[name] = "disable"
+			}
+		}
+	}
+
+	if s.IsSQL() && !slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service == MongoDB }) {
+		maps.Copy(variables, p.connectionVariables())
 	}
 
 	variables[urls[0]] = url

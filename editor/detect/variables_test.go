@@ -39,11 +39,39 @@ func TestVariablesOfAService(t *testing.T) {
 		},
 		{MongoDB, ".env.example", "STORE=mongodb+srv://a\nTEST_STORE=mongodb://b", "MONGODB_URI STORE"},
 		{MongoDB, "a.js", `const url = process.env.ATLAS_URI ?? process.env.DB_URL`, "ATLAS_URI DB_URL MONGODB_URI"},
+		{PostgreSQL, "a.js", `new Pool({connectionString: process.env.NEON})`, "DATABASE_URL NEON"},
+		{PostgreSQL, "a.py", `create_engine(os.getenv("STORE"))`, "DATABASE_URL STORE"},
+		{PostgreSQL, "a.go", `sql.Open("pgx", os.Getenv("STORE"))`, "DATABASE_URL STORE"},
+		{PostgreSQL, "a.go", `dsn := os.Getenv("DB_DSN")`, "DATABASE_URL DB_DSN"},
+		{MariaDB, "a.js", `new Sequelize(process.env.SHOP, process.env.DB_USER)`, "DATABASE_URL DB_USER"},
+		{PostgreSQL, "a.go", `Getenv("DB_URL") Getenv("DB_SSLMODE")`, "DATABASE_URL DB_SSLMODE DB_URL"},
 	} {
 		d := &Description{Needs: []Need{{Service: c.service}}}
 		got := slices.Sorted(maps.Keys(d.Bindings(projectOf(c.file, c.code), c.service)))
 		if strings.Join(got, " ") != c.want {
 			t.Errorf("%s in %s: got %s, want %s", c.service, c.code, got, c.want)
+		}
+	}
+}
+
+func TestVariablesThatADriverGetsAsOptions(t *testing.T) {
+	const pool = "createPool({\n user: process.env.USER,\n database: process.env.NAME,\n host: process.env.HOST,\n" +
+		" port: Number(process.env.PORT),\n password: process.env.PASSWORD\n})\n"
+	const mail = "createTransport({\n host: process.env.SMTP,\n user: process.env.SENDER\n})\n"
+	const other = "createPool({database: process.env.ARCHIVE, user: process.env.READER})\n"
+
+	want := map[string]string{"USER": "{user}", "NAME": "{database}", "HOST": "{host}", "PASSWORD": "{password}"}
+	p := projectOf("db.js", mail+pool+mail)
+	if got := p.connectionVariables(); !maps.Equal(got, want) {
+		t.Errorf("one database gives %v", got)
+	}
+
+	p.EarlierModel = true
+	for name, p := range map[string]*Project{
+		"an earlier model": p, "a mail server": projectOf("db.js", mail), "two databases": projectOf("db.js", pool+other),
+	} {
+		if got := p.connectionVariables(); got != nil {
+			t.Errorf("%s gives %v", name, got)
 		}
 	}
 }

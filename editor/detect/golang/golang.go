@@ -112,7 +112,21 @@ func proposeServices(p *detect.Project, w workspace, d *detect.Description) {
 			d.Variables = map[detect.Service]map[string]string{detect.PostgreSQL: {"PGSSLMODE": "disable"}}
 		}
 	}
+
+	usesMySQL := slices.ContainsFunc(d.Needs, func(n detect.Need) bool { return n.Service == detect.MariaDB })
+	if usesMySQL && !p.EarlierModel && len(p.Search(parsesURL, ".go")) == 0 {
+		if d.Variables == nil {
+			d.Variables = map[detect.Service]map[string]string{}
+		}
+		d.Variables[detect.MariaDB] = map[string]string{"DATABASE_URL": mysqlDSN}
+	}
 }
+
+// mysqlDSN is the form of address that the MySQL driver takes in place of a URL (its README, "DSN").
+const mysqlDSN = "{user}:{password}@tcp({host}:{port})/{database}?parseTime=true"
+
+// parsesURL matches code that converts a URL for that driver itself.
+var parsesURL = regexp.MustCompile(`\b(db)?url\.Parse\(.*(?i:db|database|dsn|mysql)`)
 
 var gormDialect = regexp.MustCompile(`"github\.com/jinzhu/gorm/dialects/(\w+)"`)
 

@@ -106,7 +106,10 @@ func (p *project) checkLocalPaths(m *manifest) (ok bool) {
 			continue
 		}
 
-		if target := m.path(found[1] + found[2]); target != "." && !p.Has(target) && !p.HasDir(target) {
+		// "npm --prefix FOLDER install" adds a link to the folder above, which nothing imports.
+		target := m.path(found[1] + found[2])
+		isUnusedLink := target == ".." && len(p.Search(regexp.MustCompile(`["']`+regexp.QuoteMeta(name)+`["'/]`))) == 0
+		if target != "." && !p.Has(target) && !p.HasDir(target) && !isUnusedLink {
 			p.Warn(p.lineOf(m, name), "%s is not among the files of the project, so the build lacks %s; move it there",
 				target, name)
 		}

@@ -128,6 +128,8 @@ func (p *project) describeProgram() *detect.Description {
 	}
 
 	p.useTools(d)
+	p.chooseLabMode(d)
+	p.warnOfUnservedPages(d)
 	lines := p.commandLines(d)
 
 	if setup := p.setupCommand(); setup != "" && d.Release == "" && len(d.Needs) == 0 {
@@ -149,13 +151,27 @@ func (p *project) describeProgram() *detect.Description {
 				`"build": "cd %s && npm install && npm run build"`, path.Dir(name))
 	}
 
-	d.Stages = p.programStages(lines, commands, build, d.Env["NODE_ENV"] != "")
+	d.Stages = p.programStages(lines, commands, build, d.Env["NODE_ENV"]+d.Address["NODE_ENV"] != "")
 	needsMoreThanNPM := len(build) > 0 || len(p.members) > 0 || p.manager.tool != npm
 	hasDependencies := len(p.root.Dependencies)+len(p.root.OptionalDependencies) > 0
 	d.Installs = needsMoreThanNPM || p.planInstallation().hasComplexHook || hasDependencies ||
 		(p.hasDevDependencies() && p.needsDevDependencies(commands, false))
 
 	return d
+}
+
+// servesFiles matches the ways in which a server sends the files of a folder.
+var servesFiles = regexp.MustCompile(`(?i)static|sendFile|sirv|serve-handler|vite-?express|middlewareMode|index\.html|readFile`)
+
+// warnOfUnservedPages adds a finding if one package has a front end and a server, and the server sends no pages.
+func (p *project) warnOfUnservedPages(d *detect.Description) {
+	isServer := p.app.findRuntimeDependency(serverPackages...) != "" && len(p.Processes) == 0 && p.Start == ""
+	if p.framework.site == nil || !isServer || d.Worker || len(p.Search(servesFiles, ".js", ".mjs", ".cjs", ".ts")) > 0 {
+		return
+	}
+
+	p.Warn(detect.Place{File: p.app.file}, "nothing serves the pages, because this package also has the server; "+
+		"let that serve them, as with: app.use(express.static(%q))", p.framework.site.Dir)
 }
 
 // withRelativeDirs makes the folders in a line from inFolder relative, so that expandCommands can follow them.
@@ -260,14 +276,14 @@ func (p *project) buildCommands(commands []command) (lines []string) {
 			p.Note(p.lineOf(m, script), "the build does not check types, like the development server; "+
 				"to check them, run this script in the Dockerfile")
 		case script != "":
-			add(m, p.runScriptCommand(script))
+			add(m, p.withLabFallback(m, p.runScriptCommand(script), m.Scripts[script]))
 			if anyCommandMatches(p.expandCommands(m, m.Scripts[script]), migration) {
 				p.Warn(p.lineOf(m, script), "the build has no database; migrate in a Procfile, as release: COMMAND")
 			}
 		case m == p.app && needsFrameworkBuild:
-			add(m, p.programCommand(p.framework.build))
+			add(m, p.withLabFallback(m, p.programCommand(p.framework.build), p.framework.build))
 		case m == p.app && missing && m.findDependency("typescript") != "":
-			add(m, p.programCommand("tsc"))
+			add(m, p.withLabFallback(m, p.programCommand("tsc"), "tsc"))
 		}
 	}
 

@@ -62,7 +62,7 @@ func (p *project) buildSteps(plan installation, lines []string) detect.Step {
 	// The second copy restores the hooks of package.json.
 	copiesSource := !plan.sourceFirst || len(plan.removedHooks) > 0
 	return detect.Steps(detect.If(copiesSource, detect.Copy(".", ".")),
-		detect.If(len(lines) > 0, detect.BuildVariables()), detect.Run(lines...))
+		detect.If(len(lines) > 0, detect.BuildVariables()), detect.DeclareLab(lines), detect.Run(lines...))
 }
 
 // cleanupCommand returns the command that removes the caches of the build, and optionally the dependencies.

@@ -185,6 +185,11 @@ func (p *project) startCommand() string {
 	program := "node"
 	if strings.HasSuffix(main, "ts") { // without these tools, Node 22.18 and later strip the types
 		program = cmp.Or(p.app.findDependency("tsx", "ts-node"), program)
+
+		// That package brings ts-node, whose program only pnpm does not link.
+		if program == "node" && p.app.findDependency("ts-node-dev") != "" && p.manager.tool != pnpm && !p.EarlierModel {
+			program = "ts-node --transpile-only"
+		}
 	}
 
 	name := strings.TrimPrefix(main, p.app.dir+"/")
@@ -192,7 +197,7 @@ func (p *project) startCommand() string {
 		name = "./" + name
 	}
 
-	return inFolder(p.app, p.programCommand(detect.Line("%s %s", program, name)))
+	return inFolder(p.app, p.programCommand(program+detect.Line(" %s", name)))
 }
 
 // withoutNodemon returns a command that directly runs the file that a script passes to nodemon. It returns "" for any

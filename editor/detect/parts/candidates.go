@@ -143,7 +143,7 @@ func (r Repository) programFolders() (dirs []string) {
 
 		seen[dir] = true
 		hasDockerfile := r.dockerfileIn(dir) != "" && (dir == "." || IsUsualName(path.Base(dir)))
-		if r.manifestIn(dir) != "" || hasDockerfile {
+		if r.manifestIn(dir) != "" || hasDockerfile || r.hasServerWithoutManifest(dir) {
 			dirs = append(dirs, dir)
 		}
 	}
@@ -155,6 +155,29 @@ func (r Repository) programFolders() (dirs []string) {
 	return dirs
 }
 
+// pythonServer matches the code that creates a web application in Python.
+var pythonServer = regexp.MustCompile(`= *(Flask|FastAPI)\(|\bexecute_from_command_line\b`)
+
+// hasServerWithoutManifest reports whether a folder with a usual name has a server in Python that lists no libraries,
+// and does not belong to a Python program above it.
+func (r Repository) hasServerWithoutManifest(dir string) bool {
+	if dir == "." || !IsUsualName(path.Base(dir)) {
+		return false
+	}
+
+	for above := dir; above != "."; {
+		above = path.Dir(above)
+		manifest := r.manifestIn(above)
+		hasScripts := len(r.project(above, nil, detect.Choices{}).Glob("*.py")) > 0
+		if hasScripts || r.dockerfileIn(above) != "" || (manifest != "" && path.Base(manifest) != "package.json") {
+			return false
+		}
+	}
+
+	p := r.project(dir, nil, detect.Choices{})
+	return len(p.Glob("*.py")) > 0 && len(p.Search(pythonServer, ".py")) > 0
+}
+
 func (r Repository) newCandidate(dir string) candidate {
 	c := candidate{dir: dir, folder: dir, dockerfile: r.dockerfileIn(dir)}
 	if sideFolder.MatchString(dir) {
@@ -163,6 +186,10 @@ func (r Repository) newCandidate(dir string) candidate {
 
 	if dir != "." && c.dockerfile != "" && r.copiesFromRoot(c.dockerfile) {
 		c.dockerfile = "" // it is written for another context, which only a Compose file or a script names
+	}
+
+	if dir != "." && c.dockerfile != "" && r.manifestIn(dir) != "" && r.needsMountedSource(c.dockerfile) {
+		c.dockerfile = ""
 	}
 
 	return c

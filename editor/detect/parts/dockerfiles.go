@@ -38,6 +38,33 @@ func (r Repository) copiesFromRoot(dockerfile string) bool {
 	})
 }
 
+var (
+	// runtimeImage matches the images that start no application by themselves.
+	runtimeImage = regexp.MustCompile(`(^|/)(node|python|golang|ruby|maven|gradle|openjdk|eclipse-temurin)(:|@|$)`)
+	// manifestPattern matches the files that a Dockerfile copies to install dependencies.
+	manifestPattern = regexp.MustCompile(`(?i)^(package|requirements|pyproject|pipfile|gemfile|go\.(mod|sum)|pom\.xml)|lock`)
+)
+
+// needsMountedSource reports whether a Dockerfile only prepares the tools for a container into which a Compose file
+// mounts the source, and to which it gives the command.
+func (r Repository) needsMountedSource(dockerfile string) bool {
+	text := r.text(dockerfile)
+	instructions, _ := dockersyntax.Parse(text) // the conversion reports what cannot be read
+
+	isRuntime, hasCommand, getsFilesElsewhere := false, false, false
+	for _, i := range instructions {
+		isRuntime = isRuntime || (i.Keyword == "FROM" && len(i.Args) > 0 && runtimeImage.MatchString(i.Args[0]))
+		hasCommand = hasCommand || i.Keyword == "CMD" || i.Keyword == "ENTRYPOINT"
+		getsFilesElsewhere = getsFilesElsewhere || i.Flag("from") != "" || i.Flag("mount") != ""
+	}
+
+	copiesSource := slices.ContainsFunc(copiedPaths(text), func(name string) bool {
+		return !manifestPattern.MatchString(path.Base(name))
+	})
+
+	return isRuntime && !hasCommand && !getsFilesElsewhere && !copiesSource
+}
+
 // isInRootDockerfile reports whether the Dockerfile at the root names a folder.
 func (r Repository) isInRootDockerfile(folder string) bool {
 	return mentionsFolder(r.text(r.Dockerfile), folder)

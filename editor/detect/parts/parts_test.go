@@ -108,6 +108,19 @@ func TestLayouts(t *testing.T) {
 			want:  []string{"backend: server in backend", "frontend: front end in frontend"},
 		},
 		{
+			name:  "a server without a manifest",
+			files: []files{in("frontend", vite), {"Backend/app.py": "from flask import Flask\napp = Flask(__name__)\n"}},
+			want:  []string{"backend: server in Backend", "frontend: front end in frontend"},
+		},
+		{
+			name: "a Dockerfile that expects mounted source",
+			files: []files{in("web", vite), in("api", fastAPI), {
+				"api/Dockerfile": "FROM python:3.13\nCOPY requirements.txt .\nRUN pip install -r requirements.txt\n",
+			}},
+			want: []string{"api: server in api", "web: front end in web"},
+		},
+		{name: "a package of a server", files: []files{fastAPI, {"api/app.py": "app = FastAPI()\n"}}},
+		{
 			name: "a root that only starts the others",
 			files: []files{in("client", vite), in("server", express), in("worker", bullWorker), {
 				"package.json": `{"scripts": {"start": "concurrently a b"}, "dependencies": {"express": "^5"}}`,

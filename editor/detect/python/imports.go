@@ -16,7 +16,9 @@ var wellKnownLibraries = strings.Fields(`aiohttp bottle django fastapi flask fla
 	werkzeug wtforms dotenv=python-dotenv psycopg2=psycopg2-binary yaml=pyyaml bcrypt celery flask-admin flask-bcrypt
 	flask-bootstrap flask-jwt-extended flask-mail flask-marshmallow flask-mysqldb flask-pymongo flask-restful flask-session
 	flask-socketio httpx itsdangerous markdown marshmallow passlib pydantic-settings pytz sqlmodel jwt=pyjwt pil=pillow
-	decouple=python-decouple mysql=mysql-connector-python rest-framework=djangorestframework`)
+	decouple=python-decouple mysql=mysql-connector-python rest-framework=djangorestframework
+	corsheaders=django-cors-headers rest-framework-simplejwt=djangorestframework-simplejwt jose=python-jose motor asyncpg
+	aiosqlite psycopg alembic dj-database-url`)
 
 // standardModules are the usual modules of the standard library (sys.stdlib_module_names).
 var standardModules = strings.Fields(`__future__ abc argparse array ast asyncio atexit base64 binascii bisect bz2 calendar cmath cmd
@@ -34,7 +36,8 @@ var importLine = regexp.MustCompile(`(?m)^(?:from|import) +(\w+)`)
 // "Dependencies").
 var onDemandLibraries = map[string]*regexp.Regexp{
 	"jinja2":           regexp.MustCompile(`Jinja2Templates`),
-	"python-multipart": regexp.MustCompile(`\b(Form\(|UploadFile|request\.form\()`),
+	"python-multipart": regexp.MustCompile(`\b(Form\(|UploadFile|request\.form\(|OAuth2PasswordRequestForm)`),
+	"email-validator":  regexp.MustCompile(`\bEmailStr\b`),
 }
 
 // guessLibraries adds the well-known libraries that a program without a manifest imports, and warns about the others.
