@@ -59,6 +59,7 @@ type Plan struct {
 	Warnings []i18n.Text
 
 	labChanges []Change // they keep the instances of the lab valid
+	envCopies  []envCopy
 	root       string
 	options    InitOptions
 	packages   []detect.Service // the packages to add
@@ -127,6 +128,7 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 	p.baseline.Balancer = p.App.Balancer
 	p.baseline.Balanced = p.App.Balanced
 	p.baseline.setFiles(p.App)
+	p.planEnvCopies(ctx)
 
 	if p.New {
 		return p, nil
@@ -263,6 +265,10 @@ func (p *Plan) Apply(ctx context.Context) error {
 			return err
 		}
 		*p = *again
+	}
+
+	if err := p.copyEnvSamples(ctx); err != nil {
+		return err
 	}
 
 	return p.write(ctx)

@@ -148,6 +148,8 @@ type Application struct {
 	VariableProfiles []string
 	// HasDotenv reports whether a .env file exists, or Source.EnvFiles replaces it.
 	HasDotenv bool
+	// EnvSamples maps each .env that the Compose files need, and that is missing, to its sample. The paths are absolute.
+	EnvSamples map[string]string
 	// Secrets is always empty.
 	//
 	// Deprecated: a secret value stays where the project keeps it.

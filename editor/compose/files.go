@@ -131,6 +131,19 @@ func (c *conversion) missingEnvAdvice(file string) i18n.Text {
 	return "create it"
 }
 
+// addEnvSample records the sample of a missing env file, if only the lab reads that file.
+func (c *conversion) addEnvSample(file string) {
+	sample := findEnvSample(file)
+	if sample == "" || filepath.Base(file) != ".env" || c.source.DotenvEverywhere {
+		return
+	}
+
+	if c.app.EnvSamples == nil {
+		c.app.EnvSamples = map[string]string{}
+	}
+	c.app.EnvSamples[file] = sample
+}
+
 // noteUnreadFiles reports the Compose files that were not read, and a .env that a plan will not read.
 func (c *conversion) noteUnreadFiles() {
 	var unread []string
@@ -178,6 +191,9 @@ func (c *conversion) noteVariables() {
 	advice := i18n.Text("set it in .env or in the shell")
 	if file := filepath.Join(c.dir, ".env"); !isFile(file) && findEnvSample(file) != "" {
 		advice = i18n.Textf(".env is missing, %s", c.missingEnvAdvice(file))
+		if len(c.missingVars) > 0 {
+			c.addEnvSample(file)
+		}
 	}
 
 	var empty []string

@@ -170,6 +170,7 @@ func (c *conversion) convertEnvironment(s *service) {
 			c.note(s.Name, ToDo, "env_file", "%s is missing; %s",
 				c.lines.displayName(onDisk), c.missingEnvAdvice(onDisk))
 			c.markNotesLocal(len(c.app.Notes) - 1)
+			c.addEnvSample(onDisk)
 		}
 
 		keepsDotenv := c.source.DotenvEverywhere || (s.program != nil && s.program.KeepsDotenv)
