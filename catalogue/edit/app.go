@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -12,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/rollout"
 )
 
@@ -138,6 +141,8 @@ func (d *Draft) resolveAppName(a *App) error {
 	switch c := g.Component(a.Name); {
 	case !model.IsTypeName(a.Name):
 		return i18n.Errorf("%q cannot be the name of a component: write letters, digits, _ and -, such as Shop", a.Name)
+	case c != nil && d.formOf(a.Name) == "" && d.buildsFolder(a.Name, a.Source):
+		return i18n.Errorf("%s runs the folder %s already, as a part of the project", a.Name, filepath.Base(a.Source))
 	case g.Facet(a.Name) != nil, c != nil && d.formOf(a.Name) == "":
 		return i18n.Errorf("the graph has a type %s already; choose another name: roboconf add app NAME", a.Name)
 	case a.Count < 0 || a.Count > 1000:
@@ -145,6 +150,12 @@ func (d *Draft) resolveAppName(a *App) error {
 	}
 
 	return nil
+}
+
+// buildsFolder reports whether the image of a component is built from a folder with the same last name as source.
+func (d *Draft) buildsFolder(component, source string) bool {
+	spec := d.Model().Images[component]
+	return spec != nil && source != "" && path.Base(spec.Values[image.KeyBuild]) == filepath.Base(source)
 }
 
 // Sources returns the source folder of each program that AddApp has added, keyed by the program's component.

@@ -3,6 +3,7 @@ package edit
 import (
 	"context"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -11,6 +12,9 @@ import (
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/merge"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/model/textfile"
 )
 
 // ImageApps returns the source folder of each program that AddApp has added as an image to the model in dir, keyed by
@@ -29,6 +33,29 @@ func ImageApps(dir string) (map[string]string, error) {
 		folders[app] = filepath.Join(dir, filepath.FromSlash(g.Source))
 	}
 
+	return folders, nil
+}
+
+// AppFolders returns the source folders of all programs that AddApp has added to the model in dir, in either form. It
+// does not load the model.
+func AppFolders(dir string) ([]string, error) {
+	images, err := ImageApps(dir)
+	if err != nil {
+		return nil, err
+	}
+
+	folders := slices.Collect(maps.Values(images))
+	fsys := os.DirFS(dir)
+	recipes, _ := fs.Glob(fsys, recipeOf("*")) // the pattern is valid
+
+	for _, recipe := range recipes {
+		text, _, _ := textfile.Read(fsys, recipe) // the checker reports a recipe that cannot be read
+		if source := properties.Parse(text).Value(load.KeySource); source != "" {
+			folders = append(folders, filepath.Join(dir, filepath.FromSlash(source)))
+		}
+	}
+
+	slices.Sort(folders)
 	return folders, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/catalogue/edit"
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/detect/all"
@@ -72,6 +73,13 @@ func (d *detection) repository(dockerfile string) parts.Repository {
 
 	if dockerfile != "" {
 		r.Dockerfile = filepath.Base(dockerfile)
+	}
+
+	added, _ := edit.AppFolders(filepath.Join(d.root, workspace.ModelFolder)) // Refresh reports a damaged record
+	for _, dir := range added {
+		if folder, err := filepath.Rel(d.root, dir); err == nil {
+			r.Added = append(r.Added, filepath.ToSlash(folder))
+		}
 	}
 
 	for _, v := range d.namedVolumes() {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/catalogue/edit"
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
@@ -74,6 +75,20 @@ func TestEarlierModelKeepsItsOneProgram(t *testing.T) {
 	p.init(InitOptions{Reset: true})
 	p.wantText(webRecipe, "build.dockerfile = roboconf/Dockerfile\n", "build.without = api, frontend, ws\n")
 	p.wantText("roboconf/Dockerfile.frontend", "npm run build")
+}
+
+func TestAddedProgramIsNoPart(t *testing.T) {
+	for _, form := range []edit.Form{edit.ImageForm, edit.SourceForm} {
+		p := initProject(t, files{"requirements.txt": "flask\n", "app.py": "app = Flask(__name__)\n"}, InitOptions{})
+		p.write(files{"api/requirements.txt": "flask\n", "api/Procfile": "web: gunicorn app:app\n"})
+		p.edit(".", func(d *edit.Draft) error {
+			return d.AddApp(t.Context(), edit.App{Name: "Api", Source: "../api", Form: form})
+		})
+
+		if report := p.report(InitOptions{}); strings.Contains(report, "api/") || strings.Contains(report, ".api") {
+			t.Errorf("as %s, the program becomes a part too:\n%s", form, report)
+		}
+	}
 }
 
 func TestPartThatTheComposeFileLacks(t *testing.T) {

@@ -34,6 +34,7 @@ type reason int
 const (
 	noReason        reason = iota
 	reasonNoProgram        // a library, or only tools
+	reasonAdded            // the model runs it already
 	reasonNative
 	reasonScript
 	reasonSide
@@ -129,7 +130,14 @@ func (r Repository) candidates() (found []candidate) {
 		}
 	}
 
-	return append(found, r.plainPages(found)...)
+	found = append(found, r.plainPages(found)...)
+	for n, c := range found {
+		if c.folder != "." && slices.Contains(r.Added, c.folder) {
+			found[n].leftOut = reasonAdded
+		}
+	}
+
+	return found
 }
 
 // programFolders returns the folders that have a manifest or a Dockerfile, each after the folders above it.

@@ -30,6 +30,8 @@ type Repository struct {
 	// Chosen lists the parts that the user wants, by their folder or as programs of the root. If it is empty, all parts
 	// are taken.
 	Chosen []string
+	// Added lists the folders of the programs that the user added to the model. They are no parts.
+	Added []string
 	// Volumes holds the volumes of an existing model.
 	Volumes []detect.Volume
 	// OnRead has the meaning of detect.Project.OnRead.
@@ -331,7 +333,7 @@ func leftOutFindings(candidates []candidate) (findings []detect.Finding) {
 	for _, c := range candidates {
 		at := detect.Place{File: c.folder + "/"}
 		switch c.leftOut {
-		case noReason, reasonNoProgram:
+		case noReason, reasonNoProgram, reasonAdded:
 		case reasonNative:
 			findings = append(findings, detect.Finding{At: at, Text: i18n.Textf("not started: %s", c.explanation())})
 		default:
