@@ -32,6 +32,8 @@ type generatedImage struct {
 	// LabDotenv restricts .env to the lab. It is set for new images, while older images continue to read .env in
 	// environments too.
 	LabDotenv bool `json:"labDotenv,omitempty"`
+	// Whole is set for new images. Older ones keep their build steps and variables; see detect.Choices.EarlierModel.
+	Whole bool `json:"whole,omitempty"`
 	// Recipes holds the recipe of each process, without the variables of its services. Bound holds those variables.
 	Recipes map[string][]string `json:"recipes"`
 	Bound   map[string][]string `json:"bound,omitempty"`

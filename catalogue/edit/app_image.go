@@ -63,6 +63,7 @@ func (d *Draft) generateImage(ctx context.Context, p *program) error {
 		Source:     p.Source,
 		Start:      p.Start,
 		Program:    p.Program,
+		Whole:      !p.isEarlier,
 		Dockerfile: splitLines(texts["Dockerfile"]),
 		Recipes:    map[string][]string{},
 		Services:   p.serviceVariables(),
@@ -95,7 +96,8 @@ func (p *program) describeForImage() (*compose.Program, error) {
 		return nil, i18n.Errorf("--start and --app are for a generated Dockerfile; %s names its command itself",
 			p.dockerfile)
 	case p.dockerfile != "":
-		p.project = detect.NewProject(p.fsys, p.project.Files, detect.Choices{OnlyProcfile: true})
+		choices := detect.Choices{OnlyProcfile: true, EarlierModel: p.isEarlier}
+		p.project = detect.NewProject(p.fsys, p.project.Files, choices)
 		p.description = detect.Services(all.Languages(), p.project)
 	case noStart:
 		return nil, i18n.Errorf("%w; name the command with --start, or in a Procfile as web: COMMAND", p.detectErr)

@@ -30,6 +30,8 @@ type program struct {
 	App
 	// previousForm is the form that the program had before this edit. It is empty for a new program.
 	previousForm Form
+	// isEarlier is set for an image that version 0.4 or older added.
+	isEarlier bool
 	// scheduledTasks lists the processes that already have a schedule.
 	scheduledTasks []string
 	// components maps each process that already has a component to the name of that component.
@@ -114,6 +116,7 @@ func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) 
 		p.Start = cmp.Or(p.Start, last.Start)
 		p.Program = cmp.Or(p.Program, last.Program)
 		p.debian = detect.DebianOf(joinLines(last.Dockerfile))
+		p.isEarlier = !last.Whole
 	}
 
 	if p.hasFile(procfile) {
@@ -178,7 +181,14 @@ func (d *Draft) detectLanguage(ctx context.Context, p *program) {
 		}
 	}
 
-	choices := detect.Choices{Start: p.Start, App: p.Program, Debian: p.debian, OnlyProcfile: true}
+	choices := detect.Choices{
+		Start:        p.Start,
+		App:          p.Program,
+		Debian:       p.debian,
+		OnlyProcfile: true,
+		EarlierModel: p.isEarlier,
+	}
+
 	p.project = detect.NewProject(p.fsys, names, choices)
 	if err == nil {
 		p.description, err = detect.Describe(all.Languages(), p.project)

@@ -1,7 +1,9 @@
 package scaffold
 
 import (
+	"fmt"
 	"maps"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -81,7 +83,7 @@ func TestAddedProgramIsNoPart(t *testing.T) {
 	for _, form := range []edit.Form{edit.ImageForm, edit.SourceForm} {
 		p := initProject(t, files{"requirements.txt": "flask\n", "app.py": "app = Flask(__name__)\n"}, InitOptions{})
 		p.write(files{"api/requirements.txt": "flask\n", "api/Procfile": "web: gunicorn app:app\n"})
-		p.edit(".", func(d *edit.Draft) error {
+		p.edit("roboconf", func(d *edit.Draft) error {
 			return d.AddApp(t.Context(), edit.App{Name: "Api", Source: "../api", Form: form})
 		})
 
@@ -113,4 +115,29 @@ func TestPartThatTheComposeFileLacks(t *testing.T) {
 func TestDockerfileThatBuildsAllPartsGetsTheirDatabase(t *testing.T) {
 	p := initProject(t, twoServers(files{"Dockerfile": "FROM node\nCOPY frontend api ws ./\nEXPOSE 3000\n"}), InitOptions{})
 	p.wantText(webRecipe, "env.DATABASE_URL = {{postgres_0_url}}")
+}
+
+func TestAppThatAnEarlierVersionAddedKeepsItsBuild(t *testing.T) {
+	const manifest = `{"scripts": {"build": %q}, "devDependencies": {"vite": "^7", "typescript": "^5"}}`
+
+	for _, isEarlier := range []bool{false, true} {
+		p := project{t, filepath.Join(realTempDir(t), "shop")}
+		if err := CreateEmpty(p.root); err != nil {
+			t.Fatal(err)
+		}
+
+		p.write(files{"src/package.json": fmt.Sprintf(manifest, "vite build"), "src/index.html": "<p>"})
+		p.edit(".", func(d *edit.Draft) error { return d.AddApp(t.Context(), edit.App{Form: edit.ImageForm}) })
+
+		if record := edit.GeneratedFile("Shop"); isEarlier {
+			p.write(files{record: strings.Replace(p.read(record), `"whole": true,`, "", 1)})
+		}
+
+		p.write(files{"src/package.json": fmt.Sprintf(manifest, "tsc --noEmit && vite build")})
+		p.refresh(forLab)
+
+		if dockerfile := p.read("graph/Shop/Dockerfile"); strings.Contains(dockerfile, "npm run build") != isEarlier {
+			t.Errorf("added by an earlier version: %t; the Dockerfile is:\n%s", isEarlier, dockerfile)
+		}
+	}
 }
