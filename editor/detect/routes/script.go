@@ -115,8 +115,8 @@ type script struct {
 	constants map[string]expression
 	// variable returns the value that a variable has on a developer's computer, or "".
 	variable func(name string) string
-	// stepsLeft ends the evaluation of constants that refer to each other.
-	stepsLeft int
+	// stepsLeft and depth end the evaluation of constants that refer to each other.
+	stepsLeft, depth int
 }
 
 func newScript(text string, variable func(name string) string) *script {
@@ -174,8 +174,9 @@ func (s *script) properties(e expression) (all []property) {
 		switch {
 		case len(item) == 1 && item[0].kind == wordNode:
 			all = append(all, property{item[0].text, item, item[0].line})
-		case len(item) == 2 && item[0].is("...") && s.takeStep():
+		case len(item) == 2 && item[0].is("...") && s.enter():
 			all = append(all, s.properties(item[1:])...)
+			s.leave()
 		case len(item) > 2 && item[1].is(":") && item[0].isGroup("["):
 			all = append(all, property{s.text(item[0].children), item[2:], item[0].line})
 		case len(item) > 2 && item[1].is(":"):
@@ -188,10 +189,19 @@ func (s *script) properties(e expression) (all []property) {
 	return all
 }
 
-func (s *script) takeStep() bool {
+// enter begins the evaluation of a nested expression, unless a limit is reached. If it returns true, leave must follow.
+func (s *script) enter() bool {
+	if s.stepsLeft == 0 || s.depth == maxDepth {
+		return false
+	}
+
 	s.stepsLeft--
-	return s.stepsLeft > 0
+	s.depth++
+
+	return true
 }
+
+func (s *script) leave() { s.depth-- }
 
 // field returns the value of the first of the keys that an object has, or nil.
 func (s *script) field(object expression, keys ...string) expression {
@@ -231,9 +241,10 @@ var (
 
 // text returns the value that an expression has on a developer's computer.
 func (s *script) text(e expression) string {
-	if e = s.resolve(e); len(e) == 0 || !s.takeStep() {
+	if e = s.resolve(e); len(e) == 0 || !s.enter() {
 		return unknown
 	}
+	defer s.leave()
 
 	if branches := e.split("?", ":"); len(branches) > 2 {
 		return s.mostLocal(branches[1:])
