@@ -32,7 +32,8 @@ var (
 		`waiting for .* to stop; it will be killed after |en attente de l'arrêt de ).*$`)
 
 	// buildProgress matches what a pipe gets of a build: its first line, the indented steps, and its last line.
-	buildProgress = regexp.MustCompile(`(?m)^(building|construction de) .*\n(  .*\n)*` +
+	// The lines of parallel builds are mixed.
+	buildProgress = regexp.MustCompile(`(?m)^(building|construction de) .*\n((  |building |built |construction de ).*\n)*` +
 		`(built .* in|construction de .* terminée en) [\d.,]+.s\n`)
 )
 

@@ -23,6 +23,9 @@ func TestCheckOutput(t *testing.T) {
 				"waiting\n✔ web up\nDone",
 			"Updating\n✔ web up\n✔ db up\nDone", "",
 		},
+		"parallel builds": {
+			"building A\nbuilding B\nbuilt A in 1.5 s\n  B: [1/2] COPY\nbuilt B in 2.5 s\nUpdating", "Updating", "",
+		},
 		"a warning between rows": {
 			"Updating\n✔ db up\n! full\n✔ web up", "Updating\n✔ db up\n✔ web up", "lacks",
 		},
