@@ -119,6 +119,24 @@ var proxyRules = []proxyRule{
 		},
 	},
 	{
+		name:          "Django's static files with its own Dockerfile",
+		library:       regexp.MustCompile(`(?i)\b(gunicorn|uvicorn|daphne)\b`),
+		when:          regexp.MustCompile(`django\.contrib\.staticfiles`),
+		unless:        regexp.MustCompile(`(?i)whitenoise|servestatic|django_heroku|storages\.backends`),
+		ownDockerfile: true,
+		finding: "only runserver serves static files, such as the styles of the admin pages; for another server, " +
+			"add whitenoise and its middleware, and run collectstatic in your Dockerfile",
+	},
+	{
+		name:          "Daphne with its own Dockerfile",
+		library:       regexp.MustCompile(`(?i)\bdaphne\b`),
+		when:          regexp.MustCompile(`CsrfViewMiddleware`),
+		unless:        regexp.MustCompile(`SECURE_PROXY_SSL_HEADER|CSRF_TRUSTED_ORIGINS`),
+		ownDockerfile: true,
+		finding: "behind a proxy, daphne takes HTTPS for HTTP, so Django refuses forms on a server; add to the settings: " +
+			`SECURE_PROXY_SSL_HEADER = ("HTTP_X_FORWARDED_PROTO", "https")`,
+	},
+	{
 		name:      "Laravel",
 		library:   regexp.MustCompile(`"laravel/framework"`),
 		variables: map[string]string{"APP_URL": PublicURL},

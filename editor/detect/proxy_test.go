@@ -58,6 +58,12 @@ func TestEachProxyRule(t *testing.T) {
 			`gem "rails"`, "  config.force_ssl = true", "# config.assume_ssl = true\nconfig.force_ssl = false",
 			"/etc/roboconf/rails.rb\nPUBLIC_HOSTS={{PUBLIC_HOSTS}}\nPUBLIC_HTTPS={{PUBLIC_HTTPS}}\nRUBYOPT=",
 		},
+		"Django's static files with its own Dockerfile": {
+			"gunicorn", "django.contrib.staticfiles", "django.contrib.staticfiles WhiteNoiseMiddleware", "only runserver",
+		},
+		"Daphne with its own Dockerfile": {
+			"daphne==4", "CsrfViewMiddleware", "CsrfViewMiddleware CSRF_TRUSTED_ORIGINS", "app.js:1 behind a proxy, daphne",
+		},
 		"gorilla/csrf": {"github.com/gorilla/csrf v1.7.3", "", "csrf.PlaintextHTTPRequest(r)", "refuses forms in a lab"},
 	}
 
