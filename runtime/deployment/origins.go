@@ -17,44 +17,55 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// withOrigins returns a template whose programs know where visitors reach the application. The address is a property
-// of their machines, so a plan replaces them when it changes. The notes name the variables that stay without a value.
-func (p *planner) withOrigins(
+// siteAddress says where visitors reach the application. It is the zero value if that is unknown or not needed.
+type siteAddress struct{ origins, withoutPorts []string }
+
+// applyTo returns a template whose programs know the address. It is a property of their machines, so a plan replaces
+// them when it changes.
+func (a siteAddress) applyTo(t *template.Template) *template.Template {
+	if a.withoutPorts == nil {
+		return t
+	}
+	return ingress.WithOrigins(t, a.origins, a.withoutPorts)
+}
+
+// findSiteAddress returns the address that the recipes ask for. The notes name the variables that get no value.
+func (p *planner) findSiteAddress(
 	ctx context.Context, t *template.Template, app api.App, files release.Choice,
-) (*template.Template, []planline.Line, error) {
+) (address siteAddress, notes []planline.Line, err error) {
 	if !p.runsImages() || !ingress.UsesOrigins(t) {
-		return t, nil, nil
+		return address, nil, nil
 	}
 
 	if target.OnOneServer(p.Target) {
 		settings, _ := p.ingressSettings(files.Dir) // completeForServer has checked the settings.
 		origins := settings.Origins(p.siteStore().ServerName())
-		return ingress.WithOrigins(t, origins, origins), nil, nil
+		return siteAddress{origins: origins, withoutPorts: origins}, nil, nil
 	}
 
 	names := ingress.URLVariables(t)
 	deployed := asDeployed(t, app)
 	path, port := ingress.Entrance(deployed)
 	if path == "" || p.capabilities.PortPlanner == nil {
-		return t, unknownOriginNotes(names), nil
+		return address, unknownOriginNotes(names), nil
 	}
 
 	port.Host = 0
-	withoutPorts := ingress.LocalOrigins(port)
+	address.withoutPorts = ingress.LocalOrigins(port)
 	if names == nil {
-		return ingress.WithOrigins(t, nil, withoutPorts), nil, nil
+		return address, nil, nil
 	}
 
-	var err error
 	if port.Host, err = p.predictPort(ctx, deployed, path, port.Machine, app.Name == "", files); err != nil {
-		return nil, nil, err
+		return address, nil, err
 	}
 
 	if port.Host == 0 {
-		return ingress.WithOrigins(t, nil, withoutPorts), unknownOriginNotes(names), nil
+		return address, unknownOriginNotes(names), nil
 	}
 
-	return ingress.WithOrigins(t, ingress.LocalOrigins(port), withoutPorts), nil, nil
+	address.origins = ingress.LocalOrigins(port)
+	return address, nil, nil
 }
 
 // predictPort returns the host port that planPorts will choose for a port of a machine, or 0 if the engine chooses it.

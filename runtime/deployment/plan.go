@@ -81,6 +81,7 @@ type Plan struct {
 	version               *api.AppVersion // the release that a rollback returns to, otherwise nil
 	release               release.Choice
 	selection             selection
+	address               siteAddress
 	settingsPlan          settingsPlan
 	dataLoss              offsite.Loss
 	ports                 platform.PortPlan
@@ -257,17 +258,18 @@ func checkedApplicationName(source string) (string, error) {
 func (p *planner) makePlan(
 	ctx context.Context, t *template.Template, app managerd.App, files release.Choice,
 ) (Plan, error) {
-	t, originNotes, err := p.withOrigins(ctx, t, app, files)
+	address, originNotes, err := p.findSiteAddress(ctx, t, app, files)
 	if err != nil {
 		return Plan{}, err
 	}
 
-	t, selected, err := p.selectServices(ctx, t, app, files)
+	t, selected, err := p.selectServices(ctx, address.applyTo(t), app, files)
 	if err != nil {
 		return Plan{}, err
 	}
 
 	c := Plan{New: app.Name == "", Before: app, files: t, name: p.Name, environment: p.Environment, selection: selected}
+	c.address = address
 	c.deployedFiles = asDeployed(t, app)
 	stored := p.storedSecrets(t.App)
 	granted := p.grantedSecretsWith(p.plannedSettingsDir())

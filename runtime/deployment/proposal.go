@@ -110,7 +110,7 @@ func (s *Running) planFor(ctx context.Context, w release.Wanted) (Plan, error) {
 	files.Compare(t, app)
 	if proposed := s.proposed.Swap(nil); proposed.isCurrent(p.inputsDigest(t, app, files)) {
 		c := proposed.plan
-		c.files = withInstances(t, c.files.App.Instances) // The plan may have selected some services.
+		c.files = withInstances(c.address.applyTo(t), c.files.App.Instances) // The plan may have selected some services.
 		c.release = files
 		return c, nil
 	}
