@@ -23,6 +23,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secretenv"
+	"github.com/roboconf/workbench/internal/sys/openfiles"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/plugin/program"
 	"github.com/roboconf/workbench/runtime/target"
@@ -409,6 +410,8 @@ func (s machineSettings) agentEnv(k target.Key, secrets []string) []string {
 		list = append(list, "ROBOCONF_SHARED_HOST=true")
 	}
 
+	list = append(list, openFilesEnv(s.options)...)
+
 	userEnv := map[string]string{}
 	for name, value := range s.env {
 		userEnv[name] = placeholders.Replace(value)
@@ -422,6 +425,15 @@ func (s machineSettings) agentEnv(k target.Key, secrets []string) []string {
 
 	slices.Sort(list)
 	return list
+}
+
+// openFilesEnv returns the variable that keeps an agent from raising the limit of open files, if the options set it.
+func openFilesEnv(options container.HostConfig) []string {
+	if !slices.ContainsFunc(options.Ulimits, func(u *container.Ulimit) bool { return u.Name == "nofile" }) {
+		return nil
+	}
+
+	return []string{openfiles.KeepVariable + "=true"}
 }
 
 // machineContainer is the container of a machine, in the state in which the engine last reported it.

@@ -229,7 +229,7 @@ func oneOffOptions(machine machineContainer, q target.OneOff, readOnly []string)
 		Config: &container.Config{
 			Image:        cmp.Or(q.Image, machine.Image),
 			Entrypoint:   helper,
-			Env:          []string{pid1.Variable + "=1"},
+			Env:          append([]string{pid1.Variable + "=1"}, openFilesEnv(host)...),
 			User:         machine.Config.User,
 			StopSignal:   machine.Config.StopSignal,
 			Healthcheck:  machine.Config.Healthcheck,

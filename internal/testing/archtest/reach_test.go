@@ -49,7 +49,8 @@ const (
 		internal/locale internal/sys/atomicfile internal/sys/boot internal/sys/daemon internal/sys/filelock
 		internal/sys/disk internal/sys/freeport internal/sys/linuxbin internal/secretenv internal/execwire
 		internal/sys/online internal/retry internal/sys/procstat internal/sshargs internal/codec/tarfile
-		internal/sys/noprompt internal/sys/procmark internal/shellword internal/codec/wal internal/codec/jsonfile `
+		internal/sys/noprompt internal/sys/procmark internal/shellword internal/codec/wal internal/codec/jsonfile
+		internal/sys/openfiles `
 	sourceParts = `
 		runtime/sources internal/gitfiles internal/parallel internal/trust internal/codec/jsoncodec runtime/lifecycle
 		runtime/message `
@@ -254,6 +255,7 @@ var mayReach = []importRule{
 	{"internal/codec/phrase", leaf, ""},
 	{"internal/sys/linuxbin", leaf, ""},
 	{"internal/sys/noprompt", leaf, ""},
+	{"internal/sys/openfiles", leaf, ""},
 	{"internal/sys/procmark", leaf, ""},
 	{"internal/sys/procstat", leaf, ""},
 	{"internal/config/profiletext", "checks and the simulator share it", "model/source model/diag model/textfile"},

@@ -21,6 +21,7 @@ import (
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/secretenv"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
+	"github.com/roboconf/workbench/internal/sys/openfiles"
 	"github.com/roboconf/workbench/internal/sys/procmark"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/agentd"
@@ -67,6 +68,8 @@ const defaultConfigFile = "/etc/roboconf-agent/agent.properties"
 
 // Run runs the program until the context ends and the agent has drained (LC-105). It returns the exit code.
 func (p *Program) Run(ctx context.Context) int {
+	openfiles.Raise()
+
 	if q, found := execwire.ParseRequest(p.Args); found {
 		if q.Mode == execwire.OneOff && pid1.Wanted() {
 			return pid1.RunOnce()
