@@ -185,9 +185,14 @@ func (h *Handler) prepareMachine(
 		return "", err
 	}
 
+	if err := h.discardDependencies(ctx, e, spec.Key, *cfg, cfg.imageID); err != nil {
+		return "", err
+	}
+
 	sharedMounts, err := e.prepareMounts(ctx, spec.Key, cfg.owner, cfg.mounts)
 	mounts = slices.Concat(mounts, sharedMounts, cfg.snapshotMounts())
-	cfg.options.Mounts = append(mounts, h.inheritedVolumes(spec.Key, mounts)...)
+	mounts = append(mounts, h.inheritedVolumes(spec.Key, mounts)...)
+	cfg.options.Mounts = append(mounts, cfg.dependencyMounts(mounts)...)
 
 	return tag, err
 }

@@ -78,6 +78,10 @@ func (h *Handler) takeOverSuccessor(
 		return none, false, ignoreNotFound(err)
 	}
 
+	if err := h.discardDependencies(ctx, e, spec.Key, cfg, ""); err != nil { // the successor has its own
+		return none, true, err
+	}
+
 	if h.lacksInheritedVolume(c, spec.Key) {
 		return none, false, h.destroy(ctx, cfg, temporary)
 	}

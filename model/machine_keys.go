@@ -32,6 +32,9 @@ const (
 	// DockerSnapshots lists the folders for which such a replica gets a snapshot instead of the volume, separated by
 	// colons.
 	DockerSnapshots = DockerLabelPrefix + "rbc.snapshots"
+	// DockerDependencies lists the folders whose volumes only hold what the image has there, such as node_modules,
+	// separated by colons. Unlike DockerVolumes, they are filled again when the image changes.
+	DockerDependencies = DockerLabelPrefix + "rbc.dependencies"
 	// DockerSuccessor marks a temporary replica whose container becomes the next machine of its original. The value is
 	// the path of the replica.
 	DockerSuccessor = DockerLabelPrefix + "rbc.successor"

@@ -162,9 +162,9 @@ func (c *component) readOption(name string) {
 	c.containerProperties[optionPrefix+name] = text
 }
 
-// machineVolumes returns the value of model.DockerVolumes. It lists the anonymous volumes of the recipe, and the
-// volumes of the image that no mount covers.
-func (c *component) machineVolumes() string {
+// ownVolumeFolders returns the folders of the anonymous volumes of the recipe, and of the volumes of the image that no
+// mount covers.
+func (c *component) ownVolumeFolders() []string {
 	folders := slices.Clone(c.anonymousVolumes)
 	for _, folder := range c.imageConfig.Volumes {
 		folder = path.Join("/", folder)
@@ -173,8 +173,13 @@ func (c *component) machineVolumes() string {
 		}
 	}
 
+	return folders
+}
+
+// machineVolumes returns the value of model.DockerVolumes: the volumes of the machine that may hold data.
+func (c *component) machineVolumes() string {
 	var items []string
-	for _, folder := range folders {
+	for _, folder := range slices.DeleteFunc(c.ownVolumeFolders(), c.isDependencyFolder) {
 		item := slug(folder[1:]) + ":" + folder
 		if _, _, err := targetkeys.ParseVolume(item); err != nil {
 			c.addProblem(image.KeyVolumes, "the folder %s cannot be a volume: %w", folder, err)
@@ -198,6 +203,9 @@ func (c *component) machineProperties() map[string]string {
 	all[model.DockerImage] = c.tag
 	all[model.DockerImageID] = c.imageConfig.ID
 	all[model.DockerVolumes] = c.machineVolumes()
+	if folders := c.dependencyFolders(); len(folders) > 0 {
+		all[model.DockerDependencies] = joinSorted(folders, ":")
+	}
 	all[model.DockerReads] = c.readsProperty()
 	all[template.VariablesKey+"_FILES"] = c.labFilesDigest()
 	all[variablePrefix+program.Variable(c.name)] = encoded

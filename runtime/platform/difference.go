@@ -55,7 +55,7 @@ func describeChangedKey(key string) i18n.Text {
 	switch variable, isVariable := strings.CutPrefix(key, VariablePrefix); {
 	case key == model.DockerPorts:
 		return "its ports changed"
-	case key == model.DockerVolumes, strings.HasPrefix(key, model.DockerMountPrefix):
+	case key == model.DockerVolumes, key == model.DockerDependencies, strings.HasPrefix(key, model.DockerMountPrefix):
 		return "its volumes changed"
 	case key == template.MountsKey:
 		return "its mounted files changed"
@@ -78,9 +78,18 @@ func DeclaredPackages(description, data map[string]string) []string {
 }
 
 // LeftVolumes returns the volumes of a container that its successor does not mount at the same folder, as NAME:FOLDER.
+// It leaves out the volumes that earlier versions kept for dependencies, because those hold no data.
 func LeftVolumes(has, wanted map[string]string) []string {
 	kept := volumesOf(wanted)
-	return slices.DeleteFunc(volumesOf(has), func(item string) bool { return slices.Contains(kept, item) })
+	dependencies := strings.Split(wanted[model.DockerDependencies], ":")
+	own := targetkeys.Items(ModelKeys(has)[model.DockerVolumes])
+
+	return slices.DeleteFunc(volumesOf(has), func(item string) bool {
+		_, folder, _ := strings.Cut(item, ":")
+		isRenewed := slices.Contains(own, item) && slices.Contains(dependencies, folder)
+
+		return isRenewed || slices.Contains(kept, item)
+	})
 }
 
 // LeftHostPaths returns the host paths that a machine can write to, and that its successor does not mount.
