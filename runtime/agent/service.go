@@ -72,7 +72,7 @@ func (a *Agent) handleServiceChanged(e ServiceChanged) {
 
 	switch {
 	case e.State == ServiceReady && inst.process != processReady:
-		a.handleServiceReady(i, e.Note)
+		a.handleServiceReady(i, e.readyReason())
 
 	case e.State == ServiceFinished:
 		a.handleServiceFinished(i)
@@ -135,7 +135,16 @@ func (a *Agent) runsRecipe(i int32, op lifecycle.Operation) bool {
 	return a.running.id != 0 && a.running.inst == i && a.running.op == op
 }
 
-func (a *Agent) handleServiceReady(i int32, note string) {
+// readyReason returns the reason that an instance gets when its service has become ready.
+func (e ServiceChanged) readyReason() message.Why {
+	if e.ClosedPorts != "" {
+		return message.Why{Kind: message.WhyPortsClosed, Detail: e.ClosedPorts}
+	}
+
+	return message.Why{Kind: message.WhyReady, Detail: e.Note}
+}
+
+func (a *Agent) handleServiceReady(i int32, why message.Why) {
 	inst := &a.instances[i]
 	if inst.process == processStarting {
 		inst.since = a.now
@@ -145,7 +154,7 @@ func (a *Agent) handleServiceReady(i int32, note string) {
 	}
 
 	inst.process = processReady
-	a.startServing(i, message.Why{Kind: message.WhyReady, Detail: note})
+	a.startServing(i, why)
 }
 
 // handleServiceFinished handles the expected exit of a program. Its instance is then treated like a job that has

@@ -44,6 +44,8 @@ type ServiceChanged struct {
 	Cause lifecycle.Cause `json:",omitzero"`
 	// Note is a message for the user that comes with ServiceReady.
 	Note string `json:",omitempty"`
+	// ClosedPorts comes with ServiceReady if the program has ports, none of which is open. It lists them for the user.
+	ClosedPorts string `json:",omitempty"`
 	// Final comes with ServiceExited, and means that another start would fail in the same way.
 	Final bool `json:",omitempty"`
 	// Listens comes with ServiceUnready in a lab, and means that balancers may send requests to the process.

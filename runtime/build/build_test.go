@@ -141,6 +141,8 @@ func TestThePropertiesOfAMachine(t *testing.T) {
 		"docker.image": "a", "docker.image-id": "a", "docker.ports": "8080:80, 0:53/udp", "docker.hostname": "h",
 		"docker.aliases": "x, y", "docker.label.a.b": "c", "docker.option.run.tmpfs": "/tmp",
 		"docker.mount./app": f.Project + "/src:/app:ro", "docker.mount./db": "data:/db:nocopy",
+		variablePrefix + program.OptionalPortsVariable: "true",
+
 		"docker.volumes": slug("app/node_modules") + ":/app/node_modules, logs:/logs",
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
@@ -92,6 +93,37 @@ func (c *component) readPorts() {
 	}
 
 	c.containerProperties[model.DockerPorts] = strings.Join(all, ", ")
+}
+
+// hasOptionalPorts reports whether the program may leave its published ports closed, as Compose allows. That is so in a
+// lab, unless another component waits for the program, or the recipe says that it serves or how long that may take.
+func (c *component) hasOptionalPorts() bool {
+	mustListen := c.program.Web != nil || c.hasKey(load.KeyTimeout+"start")
+	if c.Environment != "" || len(c.publishedPorts) == 0 || mustListen {
+		return false
+	}
+
+	graph := c.Template.App.Graph
+	onlyWaitForStart := strings.Fields(graph.Policy(c.name).EarlyFor)
+	prefixes := map[string]bool{}
+	for _, v := range graph.Exports(graph.Component(c.name)) {
+		prefix, _ := model.SplitName(v.Name)
+		prefixes[prefix] = true
+	}
+
+	for _, other := range model.Walk(c.Template.App.Instances) {
+		if other.Component == c.name || slices.Contains(onlyWaitForStart, other.Component) {
+			continue
+		}
+
+		for _, i := range graph.Imports(graph.Component(other.Component)) {
+			if prefixes[i.Prefix] {
+				return false
+			}
+		}
+	}
+
+	return true
 }
 
 // readVolumes reads the mounts. If two mounts have the same target, the later one wins, as in Compose.
@@ -205,6 +237,9 @@ func (c *component) machineProperties() map[string]string {
 	all[model.DockerVolumes] = c.machineVolumes()
 	if folders := c.dependencyFolders(); len(folders) > 0 {
 		all[model.DockerDependencies] = joinSorted(folders, ":")
+	}
+	if c.hasOptionalPorts() {
+		all[variablePrefix+program.OptionalPortsVariable] = "true"
 	}
 	all[model.DockerReads] = c.readsProperty()
 	all[template.VariablesKey+"_FILES"] = c.labFilesDigest()

@@ -13,7 +13,7 @@ import (
 var incidentalKeys = []string{
 	"docker.endpoint", "docker.network", "docker.agent", "docker.agent.args", "docker.recipes", "docker.debian",
 	"docker.option.env.ROBOCONF_PEERS", "docker.option.env.ROBOCONF_HELD_PORTS",
-	"docker.option.env.ROBOCONF_CHECK_PAGE",
+	"docker.option.env.ROBOCONF_CHECK_PAGE", "docker.option.env.ROBOCONF_OPTIONAL_PORTS",
 	model.DockerPackages, model.DockerReads,
 }
 

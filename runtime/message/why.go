@@ -39,6 +39,7 @@ const (
 	WhyCrashed       WhyKind = "crashed"        // its service exited unexpectedly, as Detail says
 	WhyUnready       WhyKind = "unready"        // its service fails its check, as Detail says
 	WhyReady         WhyKind = "ready"          // its service passes its check; Detail may have a note
+	WhyPortsClosed   WhyKind = "ports.closed"   // its program counts as ready, although the ports in Detail are closed
 	WhyFinished      WhyKind = "finished"       // the program of its image has exited with code 0
 	WhyUpgrade       WhyKind = "upgrade"        // it got another version, by the Upgrade in Detail
 	WhyRetry         WhyKind = "retry"          // a failed start is tried again
@@ -101,6 +102,8 @@ func (w Why) otherWords() i18n.Text {
 			return i18n.Textf("ready: %s", readyNote(w.Detail))
 		}
 		return "[[state]]ready"
+	case WhyPortsClosed:
+		return i18n.Textf("ready, but nothing listens on port %s", w.Detail)
 	case WhyFinished:
 		return "its program exited with code 0"
 	case WhyUpgrade:

@@ -29,6 +29,9 @@ const PeersVariable = "ROBOCONF_PEERS"
 // model.DockerSuccessor.
 const SucceedsVariable = "ROBOCONF_SUCCEEDS"
 
+// OptionalPortsVariable names the variable of a machine that is true if its program may leave its ports closed.
+const OptionalPortsVariable = "ROBOCONF_OPTIONAL_PORTS"
+
 // MaxEncoded limits the size of an encoded program, because Linux allows 128 KiB for one variable (MAX_ARG_STRLEN in
 // execve(2)).
 const MaxEncoded = 120 << 10

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/plugin/cause"
 	"github.com/roboconf/workbench/runtime/plugin/process"
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
@@ -26,6 +27,9 @@ const (
 	minListenTime = time.Second
 	// wrongPortTimeout is how long a program may be silent while it listens at other addresses than it should.
 	wrongPortTimeout = 20 * time.Second
+	// optionalPortTimeout is the age at which an idle program is no longer expected to open an optional port, even
+	// if it keeps printing.
+	optionalPortTimeout = 45 * time.Second
 	// maxStartTime limits the start even of a program that keeps printing.
 	maxStartTime = 15 * time.Minute
 	// healthyPortTimeout is how long a healthy program may have no open port. The entry points of databases first run a
@@ -43,7 +47,12 @@ type observation struct {
 	otherAddresses []string
 	// outputSize is the size of the output before the ports were checked.
 	outputSize int64
+	// printedException is set if the output has an exception. It is only known while no port has been open.
+	printedException bool
 }
+
+// isQuiet reports whether the program has neither printed nor computed for so long that it is no longer starting.
+func (o observation) isQuiet() bool { return min(o.silence, o.idle) >= wrongPortTimeout }
 
 // readiness decides from observations whether the program of an image is ready. It does no I/O.
 type readiness struct {
@@ -61,6 +70,52 @@ type readiness struct {
 	closedAge       time.Duration // the last age without an open port
 
 	hasPage bool // the machine has a program.Page
+	// portsOptional is set while the program may leave its ports closed. It is cleared once a port has been open.
+	portsOptional bool
+}
+
+// requiredPorts returns the ports of which a program must open one. It returns none if they are all ports of
+// debuggers, because those are only open during a debugging session.
+func requiredPorts(p program.Program) []uint16 {
+	isService := func(port uint16) bool { return !slices.Contains(program.DebugPorts, port) }
+	if p.Web == nil && !slices.ContainsFunc(p.Ports, isService) {
+		return nil
+	}
+
+	return p.Ports
+}
+
+// hasOptionalPorts reports whether the variables of a machine allow its program to leave its ports closed.
+func hasOptionalPorts(variables []string) bool {
+	_, hasPage := pageFromEnv(variables)
+	return !hasPage && slices.Contains(variables, program.OptionalPortsVariable+"=true")
+}
+
+// acceptsClosedPorts reports whether a program counts as ready although it has never opened one of its ports. An
+// exception, or a socket at another address, shows that it is a server that does not work.
+func (r *readiness) acceptsClosedPorts(o observation) bool {
+	if !r.portsOptional || len(r.program.Ports) == 0 || r.program.Health != nil {
+		return false
+	}
+	if r.wasReady {
+		return true
+	}
+
+	hasSettled := o.isQuiet() || (o.age >= optionalPortTimeout && o.idle >= time.Second)
+	hasRunLong := o.age >= r.timeout && o.silence >= wrongPortTimeout
+
+	return (hasSettled || hasRunLong) && !o.printedException && o.otherAddresses == nil
+}
+
+// lacksOpenPort reports whether a program has ports, none of which is open, and no other check.
+func lacksOpenPort(p program.Program, held program.HeldPorts) bool {
+	if len(p.Ports) == 0 || p.Web != nil || p.Health != nil {
+		return false
+	}
+
+	isOpen, _ := findOpenPort(p.Ports, held)
+
+	return !isOpen
 }
 
 // scheduleCheck decides whether the health check has to run now, and whether its failure counts. The check runs at the
@@ -111,7 +166,10 @@ func (r *readiness) recordCheck(age time.Duration, err error, counts bool) {
 // time of the process, and records in r that the program was ready or its port closed.
 func (r *readiness) evaluate(o observation) (agent.ServiceState, error) {
 	p := r.program
+	r.portsOptional = r.portsOptional && !o.reachable
+
 	switch {
+	case r.acceptsClosedPorts(o):
 	case p.Health != nil && r.healthy:
 		if !r.wasReady && len(p.Ports) > 0 && !o.reachable && o.age-r.healthyAge < healthyPortTimeout {
 			return 0, r.portError(o)
@@ -127,7 +185,7 @@ func (r *readiness) evaluate(o observation) (agent.ServiceState, error) {
 	case len(p.Ports) > 0 && !o.reachable:
 		r.closedAge = o.age
 		if o.silence >= r.timeout || (o.otherAddresses != nil && o.silence >= wrongPortTimeout) ||
-			o.age >= max(maxStartTime, r.timeout) {
+			(o.printedException && o.isQuiet()) || o.age >= max(maxStartTime, r.timeout) {
 			return agent.ServiceUnready, r.portError(o)
 		}
 		return 0, r.portError(o)
@@ -152,14 +210,19 @@ func (r *readiness) healthError() error {
 	return i18n.Errorf("its health check fails: %w; the check is: %s", r.lastErr, strings.Join(args, " "))
 }
 
-// portError returns the error for a program that does not listen where it should.
-func (r *readiness) portError(o observation) error {
+// listPorts formats ports for a message.
+func listPorts(numbers []uint16) string {
 	var ports []string
-	for _, port := range r.program.Ports {
+	for _, port := range numbers {
 		ports = append(ports, strconv.Itoa(int(port)))
 	}
 
-	list := strings.Join(ports, " or ")
+	return strings.Join(ports, " or ")
+}
+
+// portError returns the error for a program that does not listen where it should.
+func (r *readiness) portError(o observation) error {
+	list := listPorts(r.program.Ports)
 
 	if o.otherAddresses != nil {
 		return i18n.Errorf("it listens on %s, but is expected at 0.0.0.0, port %s",
@@ -195,6 +258,8 @@ func (svc *service) monitorImage(ctx context.Context) {
 		healthy:  rec.Ready,
 		gap:      portGap{inLab: spec.inLab()},
 	}
+	r.program.Ports = requiredPorts(r.program)
+	r.portsOptional = hasOptionalPorts(svc.options.Environ)
 	r.timeout = recipeTimeout(spec.call.Dir, lifecycle.Start, startTimeout)
 	_, r.hasPage = pageFromEnv(svc.options.Environ)
 	page := newPageCheck(svc.options.Environ, r.timeout, rec.Ready)
@@ -203,6 +268,8 @@ func (svc *service) monitorImage(ctx context.Context) {
 	printedAt := time.Now()
 	busyAt := time.Now()
 	hinted := rec.Ready
+	searched := int64(0) // the size of the output at the last search for an exception
+	printedException := false
 	for {
 		now := time.Now()
 		if size := svc.tail.fileSize(); size != printed {
@@ -210,7 +277,7 @@ func (svc *service) monitorImage(ctx context.Context) {
 			printedAt = now
 		}
 
-		if !r.wasReady && len(r.program.Ports) == 0 && slices.ContainsFunc(svc.daemon.Members(), process.Busy) {
+		if !r.wasReady && slices.ContainsFunc(svc.daemon.Members(), process.Busy) {
 			busyAt = now
 		}
 
@@ -225,11 +292,20 @@ func (svc *service) monitorImage(ctx context.Context) {
 			o.reachable = svc.web.currentRoute().err == nil
 		}
 
+		if o.reachable {
+			svc.web.listened.Store(true)
+		} else if !r.wasReady && o.age >= wrongPortTimeout && printed != searched {
+			searched = printed
+			printedException = svc.findCause(0).Kind >= cause.Exception
+		}
+		o.printedException = printedException
+
 		if due, counts := r.scheduleCheck(o); due {
 			err := spec.image.checkHealth(ctx)
 			r.recordCheck(time.Since(rec.Began), err, counts)
 		}
 
+		wasReady := r.wasReady
 		state, err := r.evaluate(o)
 		if state == agent.ServiceReady && !page.passed {
 			state, err = svc.checkPage(ctx, page)
@@ -238,6 +314,9 @@ func (svc *service) monitorImage(ctx context.Context) {
 		switch {
 		case ctx.Err() != nil || !svc.daemon.Alive():
 			return
+		case state == agent.ServiceReady && !wasReady && lacksOpenPort(spec.image.Program, svc.options.Held):
+			hinted = true
+			svc.setState(agent.ServiceChanged{Path: svc.path, State: state, ClosedPorts: listPorts(spec.image.Ports)})
 		case state == agent.ServiceReady:
 			hinted = true
 			svc.setState(svc.readyState())
@@ -269,8 +348,20 @@ func (i *image) checkHealth(ctx context.Context) error {
 	return d.Check(ctx, i.Health.Timeout)
 }
 
-// isOneShot reports whether exit code 0 is the expected end of a program. That is so if the program has neither ports
-// nor a health check, and is not always restarted.
-func (i *image) isOneShot() bool {
-	return i != nil && !i.Always && i.Health == nil && len(i.Ports) == 0
+// isOneShot reports whether exit code 0 is the expected end of a program. That is so if the program has no health
+// check, is not always restarted, and does not have to listen. A program with optional ports is still a server that has
+// failed if it has listened, has printed an exception, or has left processes in the background.
+func (svc *service) isOneShot(background bool) bool {
+	spec, _ := svc.snapshot()
+	i := spec.image
+	if i == nil || i.Always || i.Health != nil {
+		return false
+	}
+	if len(requiredPorts(i.Program)) == 0 {
+		return true
+	}
+
+	isServer := background || svc.web.listened.Load() || svc.findCause(0).Kind >= cause.Exception
+
+	return hasOptionalPorts(svc.options.Environ) && !isServer
 }

@@ -337,7 +337,7 @@ func (svc *service) handleExit(ctx context.Context) {
 
 	svc.closeOutput(true)
 
-	if svc.exitedWithZero() && spec.image.isOneShot() {
+	if svc.exitedWithZero() && svc.isOneShot(background) {
 		svc.setState(agent.ServiceChanged{Path: svc.path, State: agent.ServiceFinished})
 		return
 	}

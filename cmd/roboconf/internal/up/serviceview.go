@@ -3,6 +3,7 @@ package up
 import (
 	"context"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -18,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
+	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/tui/theme"
 	"github.com/roboconf/workbench/workflow"
@@ -249,6 +251,14 @@ func (v *serviceView) showChange(e feed.Event) {
 		v.out.printEvent(e)
 	default:
 		v.out.recorder.recordEvent(e)
+		v.warnOfClosedPorts(e)
+	}
+}
+
+// warnOfClosedPorts prints a warning if a program has become ready without opening one of its ports.
+func (v *serviceView) warnOfClosedPorts(e feed.Event) {
+	if e.Why == message.WhyPortsClosed && e.From != e.To {
+		v.printSigned("!", i18n.Textf("%s: %s", path.Base(e.Path), e.Cause))
 	}
 }
 
