@@ -139,6 +139,7 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 		defer func() { q.Observer.Built(routes) }()
 	}
 
+	mountedBuilds := p.findMountedBuilds(ctx, e)
 	if err = p.getImages(ctx, e); err == nil {
 		err = p.replaceMounts(ctx, e)
 	}
@@ -147,6 +148,10 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 		return template.Lock{}, ErrInterrupted
 	} else if err != nil {
 		return template.Lock{}, err
+	}
+
+	for _, b := range mountedBuilds {
+		b.remember()
 	}
 
 	lock := template.Lock{Format: template.LockFormat, Components: map[string]template.Locked{}}

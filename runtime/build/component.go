@@ -87,6 +87,9 @@ type component struct {
 	sourceDir    string
 	isSetByModel map[string]bool // see modelVariables
 
+	// previous is the image of an earlier build that is still good, if any. See findMountedBuilds.
+	previous builtImage
+
 	// These fields are valid once done is closed.
 	done        chan struct{}
 	tag         string // the image name that its machines use

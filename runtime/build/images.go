@@ -415,7 +415,13 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 		return tags
 	}
 
-	id, err := j.run(ctx)
+	id, err := j.reuseImage(ctx, first.previous.ID)
+	if id != "" {
+		j.notes = first.previous.Notes
+	} else if err == nil {
+		id, err = j.run(ctx)
+	}
+
 	j.hints = append(j.hints, first.explainFailure(err)...)
 	if err != nil && len(j.hints) > 0 {
 		err = i18n.Errorf("%w\n  %s", err, i18n.Join("\n  ", slices.Compact(j.hints)...))

@@ -60,6 +60,10 @@ func Rebuild(ctx context.Context, e Engine, q Request, r Renewal) ([]Renewed, er
 		}
 	}
 
+	for _, c := range p.components { // another component may share the build
+		c.forgetImage()
+	}
+
 	p.components = needed
 	if err := p.getImages(ctx, e); ctx.Err() != nil {
 		return nil, ErrInterrupted

@@ -41,15 +41,7 @@ func Routes(q Request) []*route.Route {
 
 // routes returns the Route of each image component, sorted by component.
 func (p *project) routes() (list []*route.Route) {
-	var shared []string
-	for _, c := range p.sortedComponents() {
-		for _, v := range c.bindMounts {
-			if _, unseen := c.replacedMounts[v.Target]; !v.ReadOnly && !unseen {
-				shared = append(shared, realPath(v.Source))
-			}
-		}
-	}
-
+	shared := p.writableFolders()
 	for _, c := range p.sortedComponents() {
 		r := &route.Route{Component: c.name, Image: c.imageConfig.ID, Shared: shared}
 		r.Files = append(slices.Clone(c.inputFiles), filepath.Join(p.Project, dotenvFile))

@@ -187,6 +187,11 @@ func (r *Route) SourceOf(containerPath string) (file string, ok bool) {
 	return filepath.Join(r.Context, name), name != ""
 }
 
+// NeedsRestart reports whether the program must restart to see a change of a mounted file. name is relative.
+func (r *Route) NeedsRestart(name string) bool {
+	return !projectMetadataPattern.MatchString(name) && !r.Reloads.coversFile(name)
+}
+
 // IsCode reports whether a file name looks like source code, a template or a configuration file.
 func IsCode(name string) bool { return codeFilePattern.MatchString(name) }
 
@@ -234,7 +239,7 @@ func (r *Route) effectByMounts(file string, e Effect) Effect {
 			Places:  slices.DeleteFunc(e.Places, func(p dockerfile.ImageFile) bool { return p.Path == place.Path }),
 			Mounted: !m.Copied,
 			Migrate: migrationPattern.MatchString(place.Path),
-			Restart: !projectMetadataPattern.MatchString(name) && !r.Reloads.coversFile(name),
+			Restart: r.NeedsRestart(name),
 			Left:    r.Reloads.reloadsAsynchronously(name),
 		}
 
