@@ -403,6 +403,7 @@ func (p *planner) computeSteps(
 	w.Successors = overlaps.successors
 	w.Snapshots = overlaps.snapshots
 	w.Replace = replaced
+	w.Lab = p.Environment == ""
 	w.Untouched = untouched
 	w.First = p.findHandovers(asDeployed(t, app), app)
 	w.Context = p.digestContext(t.Targets) + p.limitsText()

@@ -72,7 +72,27 @@ func (p *planner) wantsRollback(c Plan, files release.Choice) bool {
 		return true
 	}
 
-	return p.Environment == "" && len(c.Diff.Machines)+len(p.findHandovers(c.deployedFiles, c.Before)) > 0
+	if p.Environment != "" || c.changesOthersThanFailing() {
+		return false
+	}
+
+	return len(c.Diff.Machines)+len(p.findHandovers(c.deployedFiles, c.Before)) > 0
+}
+
+// changesOthersThanFailing reports whether an image already fails, while the plan replaces a machine on which nothing
+// fails. Such a release is likely to fail again, and a rollback would then undo the change of the working service.
+func (c Plan) changesOthersThanFailing() bool {
+	var failing []string
+	for _, st := range c.Before.Statuses {
+		isImageService := c.files.Images[st.Component] != nil && !st.Job
+		if isImageService && st.Failure != nil && st.State != lifecycle.DeployedStarted {
+			failing = append(failing, model.Parent(st.Path))
+		}
+	}
+
+	isWorking := func(machine string) bool { return !slices.Contains(failing, machine) }
+
+	return len(failing) > 0 && slices.ContainsFunc(c.Diff.Machines, isWorking)
 }
 
 // replacesImageWith reports whether a plan replaces an image whose recipe sets image.KeyFailureAction to action.

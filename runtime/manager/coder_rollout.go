@@ -71,7 +71,7 @@ func (c *coder) codeSteps(l *[]RolloutStep) {
 
 	codec.List(c.Coder, l, func(s *RolloutStep) {
 		hasOp := s.Op != nil
-		c.Flags(&hasOp, &s.Gate)
+		c.Flags(&hasOp, &s.Gate, &s.MayFail)
 		if hasOp {
 			c.codeOperation(&s.Op)
 		}

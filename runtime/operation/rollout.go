@@ -72,6 +72,8 @@ type RolloutStep struct {
 	// Gate makes a DeployAndStart step complete only when everything is started and the importers have applied the
 	// exports. A stop is complete when it is done.
 	Gate bool
+	// MayFail means that the rollout continues if the instance of the step does not become ready.
+	MayFail bool
 	// NoReturn becomes RolloutStatus.NoReturn when the step begins.
 	NoReturn     string
 	NoReturnText i18n.Text // the translatable form of NoReturn; may be empty

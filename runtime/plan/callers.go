@@ -170,3 +170,23 @@ func (w *stepWriter) resumeWaits() {
 		w.deferred = nil
 	}
 }
+
+// tolerateKnownFailures sets MayFail in the steps that start an image that already fails, or that waits for an import
+// while something fails. Such a step still waits for the result, because later services may call that image. A job is
+// never tolerated, because what follows it needs its result.
+func tolerateKnownFailures(steps []Step, have Have) {
+	fails := func(s manager.Status) bool { return s.Failure != nil && s.State != lifecycle.DeployedStarted }
+	if !slices.ContainsFunc(have.Statuses, fails) {
+		return
+	}
+
+	notReady := map[string]bool{}
+	for _, s := range have.Statuses {
+		isDown := fails(s) || s.State == lifecycle.Unresolved
+		notReady[s.Path] = isDown && isImageService(have.Graph.Policy(s.Component))
+	}
+
+	for k, s := range steps {
+		steps[k].MayFail = (s.Kind == Start || s.Kind == Restart) && notReady[s.Path]
+	}
+}

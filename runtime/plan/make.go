@@ -52,6 +52,10 @@ func Make(want Want, have Have) Plan {
 		p.Conflict.Cures = p.Conflict.findFixes(want, have, lines)
 	}
 
+	if want.Lab {
+		tolerateKnownFailures(p.Steps, have)
+	}
+
 	return p
 }
 

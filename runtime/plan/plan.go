@@ -59,6 +59,8 @@ type Want struct {
 	Back bool
 	// Live means that a saved file causes the plan. The plan then follows only "roll", and "at least" where it can.
 	Live bool
+	// Lab means that a service that is not ready before the plan does not hold back the steps of other services.
+	Lab bool
 	// FixedHosts means that machines come from a list of hosts, so a new machine may need the host of a removed
 	// machine.
 	FixedHosts bool
@@ -161,6 +163,8 @@ type Step struct {
 	// Gate means that the step has its effect only when the instance and everything below it is started or, for a Stop,
 	// stopped.
 	Gate bool
+	// MayFail means that later steps begin even if the instance does not become ready. See Want.Lab.
+	MayFail bool
 	// Op is the operation for the manager, or nil if there is none.
 	Op manager.Op
 	// Changed are the variables that a Restart changes, as far as they are known.
@@ -259,6 +263,7 @@ func (p Plan) Rollout() manager.Rollout {
 			Op:           s.Op,
 			After:        s.After,
 			Gate:         s.Gate,
+			MayFail:      s.MayFail,
 			NoReturn:     s.noReturn.String(),
 			NoReturnText: s.noReturn,
 		}

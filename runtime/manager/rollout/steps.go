@@ -308,6 +308,9 @@ func (r *Run) closeSteps() (first progress) {
 		if current.state == stepFailed {
 			current = r.excuseStep(o, current)
 		}
+		if r.isTolerated(o, current) {
+			current = progress{}
+		}
 
 		switch current.state {
 		case stepFailed, stepInterrupted:
@@ -348,6 +351,25 @@ func (r *Run) closeSteps() (first progress) {
 	}
 
 	return first
+}
+
+// isTolerated reports whether a step with MayFail is over although its instance is not ready: the program has failed
+// again, or it lacks an import. Any other failure, such as that of its machine, still pauses the rollout.
+func (r *Run) isTolerated(o *openStep, current progress) bool {
+	if !r.steps[o.number-1].MayFail {
+		return false
+	}
+
+	n, i, found := r.lookup(o.path)
+	if !found || r.Pending(i) {
+		return false
+	}
+
+	if current.state == stepFailed {
+		return current.cause.cause.Path == n.Path && r.mayBeCaller(n)
+	}
+
+	return current.state == stepWaiting && n.State == lifecycle.Unresolved && r.MissingExport(i) != ""
 }
 
 // maxRetries is how many times a step is repeated after its agent has exited.
@@ -404,7 +426,7 @@ func (r *Run) checkCrashSinceUpgrade() progress {
 
 	for _, step := range r.steps[r.acceptedSteps:r.nextStep] {
 		n, _, _ := r.lookup(upgradedPath(step.Op))
-		if r.CallersRecover && r.isAwaited(n.Path) { // Its step has yet to decide.
+		if step.MayFail || (r.CallersRecover && r.isAwaited(n.Path)) { // An open step has yet to decide.
 			continue
 		}
 

@@ -45,6 +45,7 @@ type lab struct {
 	dir     string
 	project *sequence.Project
 	values  sync.Map // the variable VALUES of the last program of each machine, by its key
+	broken  sync.Map // has the paths of the machines whose program fails
 }
 
 func noVariable(string) (string, bool) { return "", false }
@@ -101,6 +102,10 @@ func (l *lab) runProgram(ctx context.Context, c *plugin.Call, machine target.Key
 
 	l.values.Store(machine, values)
 
+	if _, fails := l.broken.Load(machine.Scope); fails {
+		return errors.New("the program is broken")
+	}
+
 	return nil
 }
 
@@ -138,6 +143,9 @@ type engine struct{ build.Engine }
 
 func (engine) Pull(context.Context, string, string, docker.Progress) error { return nil }
 func (engine) Find(_ context.Context, name, _ string) (string, error)      { return name, nil }
+
+// Host returns the address of a local engine.
+func (engine) Host() string { return "" }
 
 func (engine) ConfigFor(_ context.Context, name, _ string) (docker.ImageConfig, error) {
 	return docker.ImageConfig{ID: name}, nil
