@@ -39,6 +39,7 @@ var saveResultFormats = [saveResultCount]i18n.Text{
 type Save struct {
 	// Files are relative to the project. The list is empty if a new container has received earlier saves.
 	Files     []string
+	Deleted   []string // those of Files that no longer exist
 	At        time.Time
 	Took      time.Duration
 	Migration bool // the user has asked for the jobs to run
@@ -47,6 +48,7 @@ type Save struct {
 	Results  [saveResultCount][]string // the paths of instances
 	Problems []i18n.Text
 	Note     i18n.Text // appended to the line
+	Warning  i18n.Text // appended after the note
 	Output   []string  // the output of the program that has failed
 }
 
@@ -67,13 +69,11 @@ func (s Save) IsWorthReporting() bool {
 
 // Line returns one line for the save.
 func (s Save) Line() i18n.Text {
-	switch {
-	case s.Note == "":
-		return s.resultText()
-	case s.At.IsZero():
+	if s.Note != "" && s.At.IsZero() {
 		return s.Note
 	}
-	return i18n.Join("; ", s.resultText(), s.Note)
+
+	return i18n.Join(". ", i18n.Join("; ", s.resultText(), s.Note), s.Warning)
 }
 
 // resultText returns the line for the save, without its note.
@@ -129,9 +129,13 @@ func (s Save) withDuration(what i18n.Text) i18n.Text {
 	return s.withFiles(i18n.Textf("%s (%.2f s)", what, s.Took.Seconds()))
 }
 
-// withFiles returns the line for an outcome, beginning with the saved files.
+// withFiles returns the line for an outcome, beginning with the saved files, or with a deleted one if that is first.
 func (s Save) withFiles(what i18n.Text) i18n.Text {
 	switch {
+	case len(s.Deleted) == 1 && len(s.Files) == 1:
+		return i18n.Textf("[[save]]deleted %s: %s", s.Deleted[0], what)
+	case len(s.Deleted) > 0 && s.Deleted[0] == s.Files[0]:
+		return i18n.Textf("deleted %s (+%d): %s", s.Deleted[0], len(s.Files)-1, what)
 	case len(s.Files) == 1:
 		return i18n.Textf("saved %s: %s", s.Files[0], what)
 	case len(s.Files) > 1:

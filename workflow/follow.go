@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
 // Goal is how far Follow follows a release.
@@ -53,6 +55,14 @@ type Outcome struct {
 // Succeeded reports whether the release has reached its goal.
 func (o Outcome) Succeeded() bool { return o.Result == RolledOut || o.Result == Running }
 
+// ranMigrations reports whether the release has got past its migrations: it has succeeded, or all its jobs have.
+func (o Outcome) ranMigrations() bool {
+	jobs := slices.DeleteFunc(slices.Clone(o.Status.Instances), func(i api.Instance) bool { return !i.Job })
+	isUnfinished := func(i api.Instance) bool { return i.State != lifecycle.DeployedStarted }
+
+	return o.Succeeded() || (o.Result == Stalled && len(jobs) > 0 && !slices.ContainsFunc(jobs, isUnfinished))
+}
+
 // Err returns nil if the release has reached its goal, and an error for clients that do not show the outcome otherwise.
 func (o Outcome) Err() error {
 	switch {
@@ -76,10 +86,22 @@ func (w *Workflow) Follow(ctx context.Context, release int, goal Goal, observe O
 	outcome, err := w.followAndCheck(ctx, release, goal, observe)
 	if err != nil {
 		outcome = Outcome{Release: release}
+	} else {
+		outcome.Warning = i18n.Join(" ", outcome.Warning, w.ReviewMigrations(ctx, outcome.ranMigrations()))
 	}
 
 	observe(Finished{outcome, err})
 	return outcome, err
+}
+
+// ReviewMigrations calls Project.ReviewMigrations in a lab, and returns "" elsewhere. Follow does that itself, so only
+// a client that does not follow its release needs it.
+func (w *Workflow) ReviewMigrations(ctx context.Context, applied bool) i18n.Text {
+	if !w.Destination.IsLab() {
+		return ""
+	}
+
+	return w.Project.ReviewMigrations(ctx, applied)
 }
 
 // followAndCheck follows a release, checks its pages, and follows the rollback if they fail.

@@ -154,3 +154,20 @@ func TestUnknownStateIsNoSuccess(t *testing.T) {
 		}
 	}
 }
+
+func TestAMigrationThatIsGoneIsReportedUntilAReleaseRuns(t *testing.T) {
+	w := newWorld(t)
+	w.project.MigrationWarning = "gone"
+
+	for n, step := range []struct {
+		isStuck bool
+		want    string
+	}{{true, "gone"}, {false, "gone"}, {false, ""}} {
+		w.isStuck = step.isStuck
+
+		o, err := w.workflow.Follow(t.Context(), 3, workflow.UntilRunning, w.observe)
+		if err != nil || o.Warning.String() != step.want {
+			t.Errorf("release %d: the warning is %q, want %q; error: %v", n+1, o.Warning, step.want, err)
+		}
+	}
+}

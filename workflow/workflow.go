@@ -75,6 +75,9 @@ type Project interface {
 	UndoSaves(ctx context.Context, p api.Plan, observe Observer) error
 	// CheckReload returns an error if the steps restart a program whose start script seems to delete data.
 	CheckReload(ctx context.Context, steps []api.Step) error
+	// ReviewMigrations returns a warning if the lab has run with a migration that the project no longer has, or else "".
+	// If applied is set, it then records that the lab has run with the current migrations.
+	ReviewMigrations(ctx context.Context, applied bool) i18n.Text
 }
 
 // Saves copies the saved files of a project into the containers of its lab. Only Close may take long.

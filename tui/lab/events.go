@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/workflow"
@@ -41,7 +42,17 @@ func (r *Run) observer(progress func(i18n.Text)) workflow.Observer {
 			for _, warning := range e.Warnings {
 				r.reportProgress(warning)
 			}
+
+		case workflow.Finished:
+			r.reportWarning(e.Outcome.Warning)
 		}
+	}
+}
+
+// reportWarning adds a warning about a release to the timeline, unless it is empty.
+func (r *Run) reportWarning(warning i18n.Text) {
+	if warning != "" {
+		r.reportProgress(warning.MapRaw(sanitize.Plain))
 	}
 }
 

@@ -159,6 +159,8 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 			if err == nil {
 				err = outcome.Err()
 			}
+		} else if err == nil {
+			r.reportWarning(r.workflow.ReviewMigrations(ctx, true))
 		}
 
 		r.awaitState(ctx, revision) // otherwise the state before the plan could be mistaken for its result

@@ -153,3 +153,12 @@ func TestConflictThenAtOnce(t *testing.T) {
 		t.Errorf("%+v, %v", applied, err)
 	}
 }
+
+func TestTheTimelineHasTheWarningOfARelease(t *testing.T) {
+	r := &Run{}
+	r.observer(r.reportProgress)(workflow.Finished{Outcome: workflow.Outcome{Warning: "a migration is gone"}})
+
+	if len(r.entries) != 1 || r.entries[0].Words.String() != "a migration is gone" {
+		t.Errorf("the timeline: %+v", r.entries)
+	}
+}

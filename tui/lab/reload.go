@@ -59,6 +59,8 @@ func (r *Run) Reload(ctx context.Context, force bool, progress func(i18n.Text)) 
 		return live.Plan{}, false, convertError(err)
 	}
 
+	r.reportWarning(r.workflow.ReviewMigrations(ctx, err == nil))
+
 	r.awaitState(ctx, result.Revision)
 	return p, true, convertError(err)
 }

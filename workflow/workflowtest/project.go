@@ -30,6 +30,8 @@ const (
 type Project struct {
 	// Errors has the result of each call that should fail.
 	Errors map[Call]error
+	// MigrationWarning is the result of ReviewMigrations until migrations have been applied.
+	MigrationWarning i18n.Text
 
 	mu    sync.Mutex
 	calls []Call
@@ -97,6 +99,19 @@ func (p *Project) UndoSaves(context.Context, api.Plan, workflow.Observer) error 
 
 // CheckReload accepts all steps.
 func (p *Project) CheckReload(context.Context, []api.Step) error { return p.record(CheckReload) }
+
+// ReviewMigrations returns MigrationWarning, and clears it if applied is set.
+func (p *Project) ReviewMigrations(_ context.Context, applied bool) i18n.Text {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	warning := p.MigrationWarning
+	if applied {
+		p.MigrationWarning = ""
+	}
+
+	return warning
+}
 
 // idleSaves is a session that never sees a save.
 type idleSaves struct{}

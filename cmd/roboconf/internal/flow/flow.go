@@ -193,3 +193,14 @@ func (p *project) CheckReload(ctx context.Context, steps []api.Step) error {
 
 	return session.CheckSteps(ctx, steps)
 }
+
+// ReviewMigrations warns about migrations that are gone, and records the current ones if they were applied.
+func (p *project) ReviewMigrations(ctx context.Context, applied bool) i18n.Text {
+	migrations := imaging.LabMigrations(p.images.Dir)
+	warning := migrations.Warning()
+	if applied {
+		_ = migrations.Remember(ctx) // the next up tries again
+	}
+
+	return warning
+}

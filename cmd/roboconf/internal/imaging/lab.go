@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/retry"
+	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/present"
@@ -55,7 +56,24 @@ func (b Build) Watch(ctx context.Context, c *client.Client, report func(present.
 		}
 	}
 
+	session.FollowMigrations(LabMigrations(b.Dir))
+
 	return session
+}
+
+// LabMigrations returns the record of the migrations with which the lab of an application has run.
+func LabMigrations(dir string) saves.Migrations {
+	root, err := deployment.Root(os.Getenv)
+	if err != nil { // no lab can run then
+		return saves.Migrations{}
+	}
+
+	source := trust.Folder(dir)
+
+	return saves.Migrations{
+		Project: deployment.ProjectOf(source),
+		File:    deployment.LockPath(root, source, "") + ".migrations",
+	}
 }
 
 // lab implements saves.Lab for a deployment whose machines are containers.

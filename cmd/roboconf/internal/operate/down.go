@@ -123,7 +123,7 @@ func (o downOptions) run(cmd *cobra.Command, args []string) error {
 
 	err = o.remove(cmd.Context(), d, api.RemovalRequest{Lost: lostHosts(cmd), Volumes: o.volumes})
 	if err == nil {
-		err = o.removeImages(cmd.Context(), d)
+		err = errors.Join(o.forgetMigrations(d), o.removeImages(cmd.Context(), d))
 		return errors.Join(err, disconnect())
 	}
 
@@ -136,7 +136,7 @@ func (o downOptions) run(cmd *cobra.Command, args []string) error {
 
 	err = errors.Join(disconnect(), handleLeftoverVolumes(cmd, s, h, reference, o.volumes))
 	if err == nil {
-		err = o.removeImages(cmd.Context(), d)
+		err = errors.Join(o.forgetMigrations(d), o.removeImages(cmd.Context(), d))
 	}
 
 	if err != nil || !o.json {

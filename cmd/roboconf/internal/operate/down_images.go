@@ -52,3 +52,12 @@ func countImages(tags []string) int {
 
 	return len(ids)
 }
+
+// forgetMigrations forgets the migrations with which a lab has run, if its data were deleted.
+func (o downOptions) forgetMigrations(d reach.Deployed) error {
+	if !o.volumes || d.Environment != "" || d.Source == "" {
+		return nil
+	}
+
+	return imaging.LabMigrations(d.Source).Forget()
+}

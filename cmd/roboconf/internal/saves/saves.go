@@ -37,7 +37,8 @@ type Session struct {
 	followsRecipes         atomic.Bool // see FollowsSources
 	sourceFilesAreStale    atomic.Bool
 	watchLock              watchLock
-	buildWaitsSince        atomic.Pointer[time.Time] // nil unless a build waits for the current round
+	migrations             atomic.Pointer[Migrations] // see FollowMigrations
+	buildWaitsSince        atomic.Pointer[time.Time]  // nil unless a build waits for the current round
 
 	mu            sync.Mutex
 	tracker       saveTracker
@@ -304,6 +305,7 @@ func (s *Session) playNextRound() (save present.Save, inRollout bool) {
 
 	if s.ctx.Err() == nil && r.IsWorthReporting() {
 		r.Took = time.Since(r.At)
+		s.reviewFiles(&r.Save)
 		s.report(r.Save)
 	}
 
