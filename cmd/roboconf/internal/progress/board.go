@@ -51,6 +51,8 @@ type Board struct {
 type entry struct {
 	change api.ServiceChange
 	row    Row
+	// isRollback is set if the service gets an earlier version. A job then does not run.
+	isRollback bool
 }
 
 // NewBoard returns the board for the changes of a plan that was submitted as a release, which may be 0.
@@ -61,6 +63,13 @@ func NewBoard(changes []api.ServiceChange, release int, now time.Time) *Board {
 	}
 
 	return b
+}
+
+// MarkRollback tells the board that its release is a rollback.
+func (b *Board) MarkRollback() {
+	for _, e := range b.entries {
+		e.isRollback = true
+	}
 }
 
 func (b *Board) add(c api.ServiceChange) *entry {

@@ -291,3 +291,13 @@ func TestOrderAndTimesOfRows(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestARollbackDoesNotClaimToRunAJob(t *testing.T) {
+	b := NewBoard([]api.ServiceChange{change("migrate", api.ServiceUpdate, 1, 1)}, release, began)
+	b.MarkRollback()
+	b.Succeed(statusOf(replica("migrate", job, fresh)), began)
+
+	if got, want := rowsOf(b), "+ migrate job not run"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

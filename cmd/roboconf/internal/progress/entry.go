@@ -50,7 +50,7 @@ func (e *entry) updateProgress(s api.Service, st api.Status) (Mark, i18n.Text) {
 		return e.result(s)
 	case updated == 0 && summary.State.Ready() && e.hasAllReplicas(s):
 		return Waiting, present.ServiceWaiting.Words()
-	case summary.Job:
+	case summary.Job && !e.isRollback:
 		return Working, "running the job"
 	case e.change.Replicas > 1:
 		return Working, i18n.Textf("%d/%d updated", min(updated, e.change.Replicas), e.change.Replicas)
@@ -85,6 +85,8 @@ func (e *entry) result(s api.Service) (Mark, i18n.Text) {
 		return Attention, summary.Outcome()
 	case summary.Outdated > 0:
 		return Attention, "still runs the previous version"
+	case e.change.Action == api.ServiceUpdate && summary.Job && e.isRollback:
+		return Done, "job not run"
 	case e.change.Action != api.ServiceUpdate, summary.Job:
 		return Done, summary.Outcome()
 	case summary.Total > 1:

@@ -69,6 +69,8 @@ func (v *serviceView) heading(p workflow.Proposal) i18n.Text {
 		return i18n.Textf("The plan for %s cannot be applied.", v.placeOf(p.App))
 	case p.FollowsRollout():
 		return i18n.Textf("Following the running rollout of %s", v.placeOf(p.App))
+	case p.Empty && !p.Retargeted && v.dryRun && p.Request.Back:
+		return nothingToRollBack(p, v.last)
 	case p.Empty && !p.Retargeted && v.dryRun && len(p.Behind) == 0 && len(p.Unknown) == 0 && p.ChangedSettings == nil:
 		return i18n.Textf("Nothing to do: %s is up to date.", v.placeOf(p.App))
 	case p.Empty && !p.Retargeted && !v.dryRun:

@@ -87,6 +87,15 @@ func (v *serviceView) printOutcome(o workflow.Outcome) {
 	}
 }
 
+// nothingToRollBack says why a rollback changes nothing.
+func nothingToRollBack(p workflow.Proposal, st api.Status) i18n.Text {
+	if p.Request.Release == 0 && st.Rollback != nil {
+		return i18n.Textf("Nothing to do: the failed update was already rolled back to v%d.", st.RestoredRelease())
+	}
+
+	return "Nothing to roll back: that release is already running."
+}
+
 // printSuccess prints which release is running. The address of an environment follows as the last line of the command.
 func (v *serviceView) printSuccess(o workflow.Outcome) {
 	st := o.Status
@@ -103,11 +112,8 @@ func (v *serviceView) printSuccess(o workflow.Outcome) {
 	}
 
 	switch {
-	case p.Request.Back && isUnchanged && p.Request.Release == 0 && st.Rollback != nil:
-		v.out.print("Nothing to do: the failed update was already rolled back to v%d.", st.RestoredRelease())
-		v.out.notify("To choose another one, see %s", v.out.selector.Command("releases"))
 	case p.Request.Back && isUnchanged:
-		v.out.print("Nothing to roll back: that release is already running.")
+		v.out.print("%s", nothingToRollBack(p, st))
 		v.out.notify("To choose another one, see %s", v.out.selector.Command("releases"))
 	case p.Version != nil:
 		st.Restores = p.Version.Original() // older managers do not say it

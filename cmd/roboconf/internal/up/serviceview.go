@@ -371,6 +371,10 @@ func (v *serviceView) showImage(e workflow.ImageChanged) {
 // beginBoard starts to follow the services of the last plan.
 func (v *serviceView) beginBoard(release int) {
 	v.board = progress.NewBoard(v.plan.Services, release, time.Now())
+	if v.plan.Request.Back {
+		v.board.MarkRollback()
+	}
+
 	v.hasChanges = true
 	v.lastPrinted = time.Now()
 	v.failureReason = ""
