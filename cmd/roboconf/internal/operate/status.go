@@ -56,8 +56,8 @@ func StatusCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"\n" +
 			"Outside of a project, or with --all, it shows every application that this computer manages.\n" +
 			"\n" +
-			"The exit code is 0 if everything is running, 1 if something is not or an update is unfinished, and 2 " +
-			"if the status cannot be read. If you name services, only those count.",
+			"The exit code is 0 if everything is running or nothing is deployed, 1 if something is not running or " +
+			"an update is unfinished, and 2 if the status cannot be read. If you name services, only those count.",
 		Example: "  roboconf status\n  roboconf status web --wait 1m\n  roboconf status -e prod --instances\n" +
 			"  roboconf status --json",
 		Args:              cobra.ArbitraryArgs,
