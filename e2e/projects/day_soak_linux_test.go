@@ -97,8 +97,17 @@ func (d *workingDay) runTests() {
 	d.run("git", "checkout", "--quiet", ".")
 }
 
+// changeBranch leaves the branch with the migration, which the database has already got, and then merges it.
 func (d *workingDay) changeBranch() {
-	d.watch.after(func() { d.run("git", "switch", "--quiet", "-") }, `^saved .*: released`)
+	from := d.watch.lines.Revision()
+	d.watch.after(func() { d.run("git", "switch", "--quiet", "-") }, `^(saved|deleted) .*: released`)
+
+	said := strings.Join(strings.Fields(strings.Join(d.watch.lines.Since(from), " ")), " ")
+	d.expect(said, `server/migrations/1700000000002_done\.sql, which is gone`, "the database is ahead of the code")
+	if strings.Contains(said, "saved server/migrations/") {
+		d.t.Errorf("a deleted file is called saved: %s", said)
+	}
+
 	d.awaitText("/api/version", "two")
 	d.expect(d.get("/api/notes"), "milk")
 
