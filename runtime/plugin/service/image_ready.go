@@ -20,8 +20,9 @@ import (
 const (
 	// minIdleTime is how long a program without ports has to be idle before it counts as started.
 	minIdleTime = 150 * time.Millisecond
-	// maxBusyTime is the age at which a program without ports counts as started although it still uses the CPU.
-	maxBusyTime = 5 * time.Second
+	// maxBusyTime is the age at which a program without ports counts as started although it still uses the CPU. On a
+	// small or loaded machine, a worker may load its libraries for many seconds before it fails.
+	maxBusyTime = 30 * time.Second
 	// minListenTime is how long a program without a health check has to listen before it counts as ready. Many programs
 	// connect to their database only after they listen, and exit if that fails.
 	minListenTime = time.Second

@@ -64,7 +64,8 @@ func TestReadinessOfAnImage(t *testing.T) {
 	}{
 		"a worker":               {program.Program{}, behaviour{listens: never}, "ready after 500ms"},
 		"a worker that loads":    {program.Program{}, behaviour{listens: never, idle: 2 * s}, "ready after 2.2s"},
-		"a worker that computes": {program.Program{}, behaviour{listens: never, idle: never}, "ready after 5s"},
+		"a worker that computes": {program.Program{}, behaviour{listens: never, idle: never}, "ready after 30s"},
+		"a worker that is slow":  {program.Program{}, behaviour{listens: never, idle: 12 * s}, "ready after 12.2s"},
 		"a server":               {program.Program{Ports: ports}, behaviour{listens: 3 * s}, "ready after 3.9s"},
 		"a server that installs": {
 			program.Program{Ports: ports}, behaviour{listens: 600 * s, silent: 590 * s}, "ready after 10m0.9s",
