@@ -15,6 +15,14 @@ create_data() (
 	restore_all
 )
 
+# create_certificate makes a self-signed certificate with its key, for the clients that insist on TLS.
+create_certificate() (
+	umask 077
+	pg openssl req -new -x509 -days 36500 -nodes -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -subj /CN=postgresql \
+		-keyout - -out - 2>/dev/null | pg tee "$folder/server.new" >/dev/null
+	mv "$folder/server.new" "$folder/server.pem"
+)
+
 require folder '(/[A-Za-z0-9._-]+)+' 'an absolute path without blanks'
 require backups '/.+' 'an absolute path'
 require port '[0-9]+' 'a number'
@@ -29,6 +37,8 @@ if [[ ! -d $PGDATA ]]; then
 	PGDATA=$folder/new create_data # so that a start that is interrupted leaves no half of the data
 	adopt_data
 fi
+
+[[ -s $folder/server.pem ]] || create_certificate
 
 # In a lab, accounts may create databases, for which their tools connect to the database postgres.
 access='REVOKE CONNECT ON DATABASE postgres FROM "roboconf:accounts"'

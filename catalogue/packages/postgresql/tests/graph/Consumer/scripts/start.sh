@@ -18,6 +18,8 @@ def refused(statement, **login):
     sys.exit(f"not refused: {statement} with {login}")
 
 text = f"{token} \N{ELEPHANT}"
+for mode in ("require", "disable"):
+    run("SELECT 1", sslmode=mode)
 if step == "write":
     run("CREATE TABLE IF NOT EXISTS public.tokens (token text); INSERT INTO tokens VALUES (%s)", text)
 if step == "intrude":
