@@ -120,6 +120,12 @@ func proposeServices(p *detect.Project, d *detect.Description, m module, modules
 	}
 
 	d.Variables = m.framework.serviceVariables(mysqlScheme)
+
+	// By default, MySQL's driver queries a column that MariaDB lacks, and Hibernate then finds no dialect.
+	if name := m.framework.url; name != "" && mysqlScheme == "mysql" && !p.EarlierModel {
+		d.Variables[detect.MariaDB][name] += "?useInformationSchema=false"
+	}
+
 	useTools(p, d, dependencies)
 }
 
