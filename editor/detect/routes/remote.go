@@ -46,6 +46,8 @@ func (r *router) readRemoteAddresses(f *frontEnd) {
 		twin := f.localTwin(m.At, before)
 
 		switch {
+		case hostingDomain.MatchString(a.host) && r.overrideDefault(f, m, before):
+			continue
 		case twin != nil:
 			r.replaceRemote(f, mention{a, m.At}, twin)
 		case isHosted && !hasLocalWay:
@@ -58,6 +60,27 @@ func (r *router) readRemoteAddresses(f *frontEnd) {
 
 		seen = append(seen, a.host)
 	}
+}
+
+// defaultOfVariable matches the code before the default of a variable. Its group is the variable.
+var defaultOfVariable = regexp.MustCompile(`\benv\.([A-Z][A-Z0-9_]+)\s*(?:\|\||\?\?)\s*$`)
+
+// overrideDefault reports whether a match of remoteURL is the default of a variable that leads to a server. It gives
+// that variable a value if it has none. before is the code that precedes the match on its line.
+func (r *router) overrideDefault(f *frontEnd, m detect.Match, before string) bool {
+	variable := defaultOfVariable.FindStringSubmatch(before)
+	if variable == nil || r.serverFor(variable[1]) == nil || !f.Description.TakesPublicVariables() {
+		return false
+	}
+
+	if name := variable[1]; f.Description.Env[name] == "" {
+		quote := m.Groups[0][:1]
+		rest := strings.TrimPrefix(f.Project.LineAt(m.At), before+quote)
+		value, _, _ := strings.Cut(rest, quote)
+		r.replaceRemoteSetting(f, detect.Setting{Name: name, Value: value, At: m.At})
+	}
+
+	return true
 }
 
 func (r *router) warnOfRemote(f *frontEnd, m mention) {

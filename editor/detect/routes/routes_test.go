@@ -380,6 +380,11 @@ var variableExamples = map[string]example{
 		want:    map[string]string{"client VITE_NOTES": "http://localhost:5000/v2", "client origins": "localhost:5000"},
 		finding: "VITE_NOTES leads to api instead of notes.author.test",
 	},
+	"the author's server as the default of a variable": {
+		files:   mainScript(`const API = import.meta.env.VITE_API_URL || "https://notes.onrender.com/api"`),
+		want:    map[string]string{"client VITE_API_URL": "http://localhost:5000/api", "client origins": "localhost:5000"},
+		finding: "VITE_API_URL leads to api instead of notes.onrender.com",
+	},
 	"the author's server under any name, without a sample": {
 		files:   files{"client/.env.production": "VITE_NOTES=https://a.onrender.com\n"},
 		want:    map[string]string{"client VITE_NOTES": ""},
