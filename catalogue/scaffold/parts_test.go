@@ -141,3 +141,16 @@ func TestAppThatAnEarlierVersionAddedKeepsItsBuild(t *testing.T) {
 		}
 	}
 }
+
+func TestSQLJobOfAPartWithItsOwnDockerfileIsNotReportedAsMissing(t *testing.T) {
+	p := project{t, realTempDir(t)}
+	p.write(twoServers(files{
+		"api/package.json":       `{"scripts": {"start": "node index.js"}, "dependencies": {"express": "^5", "pg": "^8"}}`,
+		"api/Dockerfile":         "FROM node\nCOPY . .\nCMD node index.js\n",
+		"api/migrations/001.sql": "CREATE TABLE notes (id int);\n",
+	}))
+
+	report := p.report(InitOptions{})
+	p.wantIn(report, "api-schema")
+	p.wantNotIn(report, "is missing")
+}

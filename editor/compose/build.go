@@ -79,7 +79,7 @@ func (c *conversion) convertBuild(s *service) {
 		c.convertGenerated(s)
 	} else if d, file := c.serviceDockerfile(s); d != nil && d.startsS6() && s.Entrypoint == nil {
 		c.note(s.Name, Left, "build", needsProcess1Note)
-	} else if d == nil && file != "" {
+	} else if isSchemaJob := s.program != nil && s.program.sqlFiles[s.Name] != ""; d == nil && file != "" && !isSchemaJob {
 		c.note(s.Name, ToDo, "build", "%s is missing, so the image cannot be built", c.lines.displayName(file))
 	}
 }
