@@ -52,3 +52,17 @@ func TestDotenvThatExistsOrThatGitWouldSeeIsNotWritten(t *testing.T) {
 		t.Errorf("the report is:\n%s", report)
 	}
 }
+
+func TestPartsGetDefaultsFromTheReadmeOfTheRepository(t *testing.T) {
+	p := initProject(t, twoServers(files{
+		"README.md": "Create .env:\n\n```\nPAGE_SIZE=20\nCDN=https://cdn.author.test\nLEVEL=3 npm start\n```\n\n" +
+			"In production:\n\n    PAGE_SIZE=50\n",
+		"api/settings.js": "use(process.env.PAGE_SIZE, process.env.CDN, process.env.LEVEL, {expiresIn: process.env.LIFE})",
+	}), InitOptions{})
+
+	recipe := p.read("roboconf/graph/Api/recipe.properties")
+	p.wantIn(recipe, "${PAGE_SIZE:-20}", "${LIFE:-1d}")
+	p.wantNotIn(recipe, "CDN")
+	p.wantNotIn(recipe, "LEVEL")
+	p.wantIn("\n"+p.report(InitOptions{}), "\nREADME.md: defaults come from here for PAGE_SIZE")
+}

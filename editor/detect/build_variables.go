@@ -83,6 +83,7 @@ func (p *Project) completeVariables(d *Description, preset ...string) {
 	sample := p.Sample(d)
 	p.applySample(d, sample, reads, supplied)
 	p.applySample(d, p.developmentSettings(d), reads, supplied)
+	p.provideTokenLifetimes(d, supplied)
 
 	for _, v := range reads {
 		isInSample := slices.ContainsFunc(sample, func(s Setting) bool { return s.Name == v.Name })

@@ -13,7 +13,7 @@ var (
 	// passedToSQLDriver matches a variable that the code passes as the URL to a driver of a relational database.
 	passedToSQLDriver = regexp.MustCompile(`(?:connectionString: *|\b(?:postgres|drizzle|new Sequelize|createPool|` +
 		`create_(?:async_)?engine|psycopg2?\.connect|(?:postgres|mysql)\.Open)\(\s*|` +
-		`\b(?:sqlx?|pgx|pgxpool)\.(?:Open|Connect|New)\([^,\n]+,\s*)` + variableRead + `["']?[\])]?!?\s*(?:\)|,\s*\{|,?\n|\})`)
+		`\b(?:sqlx?|pgx|pgxpool)\.(?:Open|Connect|New)\([^,\n]+,\s*)` + variableRead + `["']?[\])]?!?\s*(?:\)|,\s*(?:\{|\w+:)|,?\n|\})`)
 	// sqlURL matches the less usual names for the URL of a relational database.
 	sqlURL = regexp.MustCompile(`^((DB|DATABASE|PG|POSTGRES|POSTGRESQL|MYSQL)_(DSN|SOURCE|UR[IL]|CONN(ECTION)?_?(STR|STRING|UR[IL]))|` +
 		`DSN|CONNECTION_(STRING|UR[IL]))$`)

@@ -137,6 +137,8 @@ type Choices struct {
 	// Volumes holds the volume names of an existing model, keyed by their folder in the container. These names are
 	// kept.
 	Volumes map[string]string
+	// OuterSample holds the settings that the root of a repository suggests for its parts; see Project.Sample.
+	OuterSample []Setting
 	// IsPart is set if the project is one of the parts of a repository.
 	IsPart bool
 	// EarlierModel is set for a model that version 0.4 or older created. It keeps its meaning, so what a new model

@@ -52,6 +52,7 @@ func parseSettings(file, text string) (settings []Setting) {
 }
 
 // Sample returns the settings of the sample of .env in the folder of the program, or else at the root of the project.
+// Without such a file, it returns those of the README, and of Choices.OuterSample.
 func (p *Project) Sample(d *Description) []Setting {
 	for _, dir := range []string{d.Folder(), "."} {
 		for _, name := range sampleNames {
@@ -61,7 +62,13 @@ func (p *Project) Sample(d *Description) []Setting {
 		}
 	}
 
-	return nil
+	for _, dir := range []string{d.Folder(), "."} {
+		if settings := p.readmeSettings(dir); len(settings) > 0 {
+			return settings
+		}
+	}
+
+	return slices.Clone(p.OuterSample)
 }
 
 // developmentSettings returns the public variables that only the development server would read.

@@ -92,7 +92,7 @@ func (p *Project) findSchema(s Service) string {
 			foreignSyntax[s].MatchString(p.Code(name))
 	})
 
-	readme := p.First("README.md", "Readme.md", "readme.md", "README.rst", "README.txt", "README")
+	readme := p.First(readmeNames...)
 	readmeStatement := createTable.FindString(p.Code(readme))
 	suffixes := append([]string{".java", ".kt", ".php", ".properties", ".json", "application.yml"}, sourceSuffixes...)
 	hasSchema := len(files) > 0 || readmeStatement != ""

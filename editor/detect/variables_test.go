@@ -39,7 +39,7 @@ func TestVariablesOfAService(t *testing.T) {
 		},
 		{MongoDB, ".env.example", "STORE=mongodb+srv://a\nTEST_STORE=mongodb://b", "MONGODB_URI STORE"},
 		{MongoDB, "a.js", `const url = process.env.ATLAS_URI ?? process.env.DB_URL`, "ATLAS_URI DB_URL MONGODB_URI"},
-		{PostgreSQL, "a.js", `new Pool({connectionString: process.env.NEON})`, "DATABASE_URL NEON"},
+		{PostgreSQL, "a.js", `new Pool({connectionString: process.env.NEON, max: 5})`, "DATABASE_URL NEON"},
 		{PostgreSQL, "a.py", `create_engine(os.getenv("STORE"))`, "DATABASE_URL STORE"},
 		{PostgreSQL, "a.go", `sql.Open("pgx", os.Getenv("STORE"))`, "DATABASE_URL STORE"},
 		{PostgreSQL, "a.go", `dsn := os.Getenv("DB_DSN")`, "DATABASE_URL DB_DSN"},

@@ -144,6 +144,10 @@ func (p *project) describeProgram() *detect.Description {
 
 	p.checkCommands(lines, commands)
 	build := slices.Concat(p.nestedInstallations(), p.buildCommands(commands))
+	if link := p.nestEntryLink(); link != "" && len(build) > 0 {
+		build = append(build, link)
+	}
+
 	hasNoBuild := len(build)+len(p.members) == 0 && p.root.Scripts["postinstall"] == ""
 	if name := p.First("client/package.json", "frontend/package.json"); name != "" && hasNoBuild && !p.IsPart {
 		p.Note(detect.Place{File: name},

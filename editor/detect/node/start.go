@@ -156,6 +156,10 @@ var buildFolder = regexp.MustCompile(`(^|/)(dist|build|out|public|_site)(/|$)`)
 
 // startCommand returns the command that starts the program from the root of the project, or "" if it is not known.
 func (p *project) startCommand() string {
+	if line := p.sourceCommand(); line != "" {
+		return line
+	}
+
 	last := p.lastStartCommand(p.entry)
 	f := p.framework
 	script := p.entry.Scripts["start"]

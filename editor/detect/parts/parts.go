@@ -256,6 +256,9 @@ func (r Repository) describe(c candidate, candidates []candidate, own detect.Cho
 	choices.Keep = own.Keep
 	choices.Volumes = r.volumesOf(part.Part)
 	choices.IsPart = true
+	if c.dir != "." && !choices.EarlierModel {
+		choices.OuterSample = r.project(".", nil, detect.Choices{}).SettingsForPart(c.dir)
+	}
 
 	part.Project = r.project(c.dir, foreignFolders(c, candidates), choices)
 	if c.dockerfile != "" {

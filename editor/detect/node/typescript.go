@@ -1,0 +1,74 @@
+package node
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+var (
+	// watchedSource matches a development script that runs TypeScript with tsx. Its group is the file.
+	watchedSource = regexp.MustCompile(`\btsx\b.*?\s(?:\./)?(\w[\w./-]*\.ts)\b`)
+	// relativeImport matches an import of values. In a module, Node only resolves it if it has an extension.
+	relativeImport      = regexp.MustCompile(`(?m)^import (?:\w+|\{[^}]*\}|\* as \w+) from ["']\.\.?/[\w./-]+["']`)
+	importWithExtension = regexp.MustCompile(`\.([cm]?js|json|ts)["']$`)
+	// aliasedImport matches an import through the usual aliases of tsconfig.json.
+	aliasedImport = regexp.MustCompile(`(?m)^import (?:\w+|\{[^}]*\}|\* as \w+) from ["'][@~]/`)
+	moduleType    = regexp.MustCompile(`"type"\s*:\s*"module"`)
+)
+
+// sourceCommand returns the command that runs the source of a program with tsx, if Node could not resolve the imports
+// in what tsc makes of it. Otherwise it returns "".
+func (p *project) sourceCommand() string {
+	m := p.entry
+	file := firstGroup(watchedSource, m.Scripts["dev"])
+	start := p.lastStartCommand(m)
+	runsCompiled := len(start.words) == 2 && start.words[0] == "node" && compiledPath.MatchString(start.words[1])
+
+	if p.EarlierModel || m != p.app || !runsCompiled || !p.Has(m.path(file)) || m.findDependency("tsx") == "" {
+		return ""
+	}
+
+	build := p.expandCommands(m, m.Scripts["build"]+";"+m.Scripts["postbuild"])
+	if len(build) == 0 || !plainCompilation.MatchString(build[len(build)-1].String()) {
+		return "" // another tool may rewrite the imports
+	}
+
+	var imports []detect.Match
+	if m.findDependency("module-alias", "tsconfig-paths") == "" {
+		imports = p.Search(aliasedImport, ".ts")
+	}
+	if moduleType.MatchString(p.Text(m.file)) {
+		imports = append(imports, p.Search(relativeImport, ".ts")...)
+	}
+
+	at := slices.IndexFunc(imports, func(found detect.Match) bool {
+		isOwn := m.dir == "." || strings.HasPrefix(found.At.File, m.dir+"/")
+		return isOwn && !importWithExtension.MatchString(found.Groups[0])
+	})
+	if at < 0 {
+		return ""
+	}
+
+	p.Note(imports[at].At, "Node cannot resolve this import in the result of tsc, so tsx runs the source")
+	return inFolder(m, p.programCommand(detect.Line("tsx %s", file)))
+}
+
+// nestEntryLink returns the line that puts the main file of NestJS where its template expects it, or "" if it is sure
+// to be there. tsc writes dist/src/main.js if it also compiles a file outside of src, such as prisma/seed.ts.
+func (p *project) nestEntryLink() string {
+	hasOuterSource := slices.ContainsFunc(p.Glob(p.app.path("*.ts"), p.app.path("*/*.ts"), p.app.path("*/*/*.ts")),
+		func(name string) bool {
+			return !strings.HasPrefix(name, p.app.path("src")+"/") && !strings.HasPrefix(name, p.app.path("test")+"/")
+		})
+	generatesSource := p.app.findDependency("prisma") != ""
+
+	if p.EarlierModel || p.app.findDependency("@nestjs/core") == "" || (!hasOuterSource && !generatesSource) {
+		return ""
+	}
+
+	dist := detect.AppDir + "/" + p.app.path("dist")
+	return detect.Line("{ [ -e %s ] || [ ! -e %s ] || ln -s src/main.js %s; }", dist+"/main.js", dist+"/src/main.js", dist+"/")
+}
