@@ -389,6 +389,7 @@ func containerAddress(networks map[string]*network.EndpointSettings, ownNetwork 
 }
 
 // formatPublishedPorts lists the ports that a container publishes on the engine's host, as ADDRESS:PORT->PORT.
+// Port 80 comes first, because it is the address of a load balancer that also publishes the ports of its servers.
 func formatPublishedPorts(c container.Summary) string {
 	var list []string
 	for _, p := range c.Ports {
@@ -399,5 +400,11 @@ func formatPublishedPorts(c container.Summary) string {
 	}
 
 	slices.Sort(list)
-	return strings.Join(slices.Compact(list), " ")
+	list = slices.Compact(list)
+
+	if at := slices.IndexFunc(list, func(port string) bool { return strings.HasSuffix(port, "->80") }); at > 0 {
+		list = slices.Concat(list[at:at+1], list[:at], list[at+1:])
+	}
+
+	return strings.Join(list, " ")
 }
