@@ -380,6 +380,15 @@ var variableExamples = map[string]example{
 		want:    map[string]string{"client VITE_NOTES": "http://localhost:5000/v2", "client origins": "localhost:5000"},
 		finding: "VITE_NOTES leads to api instead of notes.author.test",
 	},
+	"a value from the README": {
+		files: files{
+			"README.md":          "VITE_API_URL=http://127.0.0.1:4000/v1\n",
+			"client/src/main.js": "fetch(import.meta.env.VITE_API_URL)",
+		},
+		want: map[string]string{
+			"client VITE_API_URL": "http://127.0.0.1:4000/v1", "client origins": "127.0.0.1:4000 localhost:5000",
+		},
+	},
 	"the author's server as the default of a variable": {
 		files:   mainScript(`const API = import.meta.env.VITE_API_URL || "https://notes.onrender.com/api"`),
 		want:    map[string]string{"client VITE_API_URL": "http://localhost:5000/api", "client origins": "localhost:5000"},

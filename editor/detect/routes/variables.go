@@ -1,6 +1,7 @@
 package routes
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -151,11 +152,19 @@ func (r *router) replaceRemoteSetting(f *frontEnd, line detect.Setting) {
 func (r *router) completeVariable(f *frontEnd, name string, uses []detect.Match) {
 	s := r.serverFor(name)
 	hasValue := f.Description.Env[name] != "" || slices.ContainsFunc(f.settings[name], isForProduction)
+	first := uses[0]
+
+	// The default may come from a file outside of the front end's code, such as a README.
+	if a := parseAddress(f.Description.Env[name]); a.isLoopback() && a.port != 0 && f.findAddress(a) == nil {
+		if server := cmp.Or(r.serverOn(a.port), s); server != nil {
+			r.addAddress(f, mention{a, first.At}, server)
+		}
+	}
+
 	if s == nil || hasValue {
 		return
 	}
 
-	first := uses[0]
 	value := f.developmentValue(name)
 	lacksDefault := slices.ContainsFunc(uses, func(m detect.Match) bool { return m.Groups[3] == "" })
 
