@@ -37,6 +37,7 @@ var (
 	graphLists  = []string{"imports", "exports", "facets", "children"}
 	recipeLists = []string{
 		image.KeyPorts, image.KeyVolumes, image.KeyAliases, image.KeyEnvFiles, image.KeyEnvPass, image.KeyStartAfter,
+		image.KeyNetworks, image.KeyCapDrop,
 	}
 )
 

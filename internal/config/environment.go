@@ -183,3 +183,11 @@ func (e Environment) checkHandlers(entries []properties.Entry, handlers map[stri
 		properties.Soften(e.Missing(keyAddress))
 	}
 }
+
+// IsCluster reports whether the main target of the environment is a cluster.
+func (e Environment) IsCluster(fsys fs.FS) bool {
+	name, _ := readHandler(fsys, e.Targets[""])
+	handler, _ := targetkeys.Find(name)
+
+	return handler.IsCluster()
+}

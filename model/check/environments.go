@@ -77,6 +77,7 @@ func checkConfigFiles(s *checker) []diag.Problem {
 			s.checkExternalServices(e, bindings)
 			s.checkIgnoredExportKeys(e)
 			s.checkPartialExportKeys(e)
+			s.checkIsolationInClusters(e)
 		}
 		add(config.Path(config.Environments, name), e.Values, err)
 	}

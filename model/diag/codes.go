@@ -276,6 +276,7 @@ const (
 	XInstanceTooDeep           Code = "X_INSTANCE_TOO_DEEP"
 	XInvalidEncoding           Code = "X_INVALID_ENCODING"
 	XInvalidPort               Code = "X_INVALID_PORT"
+	XIsolationNotKept          Code = "X_ISOLATION_NOT_KEPT"
 	XJobIncomplete             Code = "X_JOB_INCOMPLETE"
 	XJobInvalidExt             Code = "X_JOB_INVALID_EXT"
 	XJobTime                   Code = "X_JOB_TIME"

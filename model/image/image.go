@@ -77,6 +77,18 @@ const (
 	KeyLocalhost           = "localhost" // see ParseForward
 )
 
+// KeyProcessOne says whether the program is process 1 of its container.
+const KeyProcessOne = "process-one"
+
+// The keys of the commands that run after each start of the program. Each is followed by the name of a command, and the
+// commands run in the order of their lines.
+const (
+	KeyPostStart        = "post-start."
+	KeyPostStartUser    = "post-start-user."
+	KeyPostStartWorkdir = "post-start-workdir."
+	KeyPostStartEnv     = "post-start-env."
+)
+
 // KeyFailureAction says what happens when a release that replaces the image fails. Its values follow.
 const (
 	KeyFailureAction = "update.failure-action"

@@ -75,6 +75,16 @@ func imageTexts() map[string]i18n.Text {
 		image.KeyVolume:         "Where a named volume has its data: `external`, `name=NAME`, `driver=DRIVER`, `option.KEY=VALUE`.",
 		image.KeyLabel:          "A label of the container.",
 		image.KeyOption:         "An option of the container, such as `option.memory = 512m`.",
+
+		image.KeyNetworks:         "The networks that the container joins, separated by commas. Without this key: `default`.",
+		image.KeyNetwork:          "The settings of a network: `internal`, `external`, `name=`, `subnet=`, `alias=`, `address=`.",
+		image.KeyNetworkMode:      "`none` for no network; `service:COMPONENT` or `container:NAME` to share that of another container.",
+		image.KeyCapDrop:          "The capabilities that the program does not get, or `ALL`.",
+		image.KeyProcessOne:       "Whether the program is process 1 of its container, as s6-overlay requires.",
+		image.KeyPostStart:        "A command that runs in the container after each start of the program.",
+		image.KeyPostStartUser:    "The user that runs the command of this name.",
+		image.KeyPostStartWorkdir: "The working directory of the command of this name.",
+		image.KeyPostStartEnv:     "More variables for the command of this name, as a list of `NAME=VALUE`.",
 	}
 }
 

@@ -73,6 +73,35 @@ var docker = Handler{
 			Example: "tmpfs",
 			Does:    "Set by the plan for a component that is an image: a driver option of a shared volume.",
 		},
+		{
+			Name:    "docker.networks",
+			Type:    List,
+			Example: "front",
+			Does:    "The networks that the container joins, separated by commas. That of the deployment is called default.",
+		},
+		{
+			Name:    "docker.network-settings.<NAME>",
+			Type:    Prose,
+			Example: "internal",
+			Does:    "The settings of one of these networks, as in the key network.NAME of an image.",
+		},
+		{
+			Name:    "docker.network-mode",
+			Type:    Prose,
+			Example: "none",
+			Does:    "Set by the plan for a component that is an image: whose network namespace the container has.",
+		},
+		{
+			Name:    "docker.namespace",
+			Example: "0123abcd",
+			Does:    "Set by the plan for containers that share a network namespace, so that they are replaced together.",
+		},
+		{
+			Name:    "docker.cap-drop",
+			Type:    List,
+			Example: "NET_RAW",
+			Does:    "Set by the plan for a component that is an image: the capabilities that the container does not get.",
+		},
 		{Name: "docker.hostname", Example: "db", Does: "The host name in the container."},
 		{
 			Name:    "docker.aliases",
