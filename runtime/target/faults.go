@@ -45,7 +45,9 @@ var ErrNoService = i18n.Errorf("no process of a service runs there: it is not st
 func KillServiceCommand(folder, path string) []string {
 	const script = `record=$(grep -shF "\"path\":$2," "$1"/services/*/service.json) || exit 1
 pid=${record##*\"pid\":} started=${record##*\"started\":\"}
-grep -qs " ${started%%\"*} " "/proc/${pid%%,*}/stat" && kill -KILL "-${pid%%,*}"`
+grep -qs " ${started%%\"*} " "/proc/${pid%%,*}/stat" || exit 1
+test "${pid%%,*}" != 1 || { kill -TERM 1; exit; } # process 1 cannot be killed from inside its container
+kill -KILL "-${pid%%,*}"`
 	quoted, _ := json.Marshal(path) // every string has a JSON form
 	return []string{"sh", "-c", script, "sh", folder, string(quoted)}
 }

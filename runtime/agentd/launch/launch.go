@@ -2,6 +2,7 @@
 package launch
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -18,6 +19,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/agentd/brokerlink"
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/secretenv"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
@@ -29,7 +31,6 @@ import (
 	"github.com/roboconf/workbench/runtime/agentd/pid1"
 	"github.com/roboconf/workbench/runtime/agentd/session"
 	"github.com/roboconf/workbench/runtime/bus"
-	"github.com/roboconf/workbench/runtime/bus/amqp"
 	"github.com/roboconf/workbench/runtime/patch"
 	"github.com/roboconf/workbench/runtime/patch/tree"
 	"github.com/roboconf/workbench/runtime/plugin"
@@ -70,6 +71,11 @@ const defaultConfigFile = "/etc/roboconf-agent/agent.properties"
 func (p *Program) Run(ctx context.Context) int {
 	openfiles.Raise()
 
+	// Process 1 then has the variables of an image, which must not select another mode.
+	if at := slices.Index(p.Args, pid1.ResumeFlag); at >= 0 && at+1 < len(p.Args) && os.Getpid() == 1 {
+		return pid1.Resume(p.Args[at+1])
+	}
+
 	if q, found := execwire.ParseRequest(p.Args); found {
 		if q.Mode == execwire.OneOff && pid1.Wanted() {
 			return pid1.RunOnce()
@@ -84,6 +90,17 @@ func (p *Program) Run(ctx context.Context) int {
 	if address := os.Getenv(pid1.ProbeVariable); address != "" {
 		fmt.Fprintln(p.Out, pid1.Probe(address))
 		return Fine
+	}
+
+	if addresses := os.Getenv(brokerlink.RelayVariable); addresses != "" {
+		return p.relayBroker(ctx, addresses)
+	}
+
+	if slices.Contains(p.Args, pid1.HealthFlag) {
+		if pid1.IsReady() {
+			return Fine
+		}
+		return Failed
 	}
 
 	if pid1.Wanted() {
@@ -422,6 +439,7 @@ func (r *resolvedSettings) applyIdentity() error {
 		return errors.New("the broker is missing: use the setting --broker or user data")
 	}
 
+	c.Address = cmp.Or(c.Address, linkedAddress())
 	if c.Address == "" {
 		c.Address = agentd.FindAddress(r.values["network-interface"], r.data.Broker.Addresses)
 	}
@@ -470,7 +488,7 @@ func (p *Program) buildAgentConfig(r *resolvedSettings) (c agentd.Config, closeL
 		c.Secrets = append(c.Secrets, s)
 	}
 
-	c.Bus = amqp.Opener(amqp.Config{Settings: r.data.Broker, Log: c.Log})
+	c.Bus = newOpener(r.data.Broker, c.Log)
 	c.Switch = r.brokerOpener(c.Log)
 
 	c.Switched = func(_ string, s map[string]string) {
@@ -565,6 +583,6 @@ func (r *resolvedSettings) brokerOpener(log *slog.Logger) func(string, map[strin
 			return nil, err
 		}
 
-		return amqp.Opener(amqp.Config{Settings: next, Log: log}), nil
+		return newOpener(next, log), nil
 	}
 }

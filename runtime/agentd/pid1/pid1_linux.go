@@ -5,8 +5,11 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"runtime"
 	"syscall"
 	"time"
+
+	"github.com/roboconf/workbench/internal/sys/cgroup"
 )
 
 const (
@@ -19,10 +22,26 @@ const (
 
 // Run runs this program again as the agent, until SIGTERM. It returns the exit code of the container.
 func Run() int {
-	// Becoming a subreaper is needed if the container shares its process namespace.
+	runtime.GOMAXPROCS(1) // Each thread counts against the limits of the container.
+
+	if os.Getpid() == 1 { // It is not in a container that shares the processes of the host.
+		return runFirst()
+	}
+
+	return keepAgent()
+}
+
+// keepAgent runs the agent, and starts it again after a crash. It returns the last exit code of the agent.
+func keepAgent() int {
 	_, _, _ = syscall.Syscall(syscall.SYS_PRCTL, setChildSubreaper, 1, 0)
 	signals := make(chan os.Signal, 16)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGCHLD)
+	if isKeeper() {
+		syscall.CloseOnExec(signalsFD)
+		_ = syscall.SetNonblock(signalsFD, true) // A blocking read would only cost a thread.
+		go readSignals(os.NewFile(signalsFD, "signals"), signals)
+	}
+
 	if proceed, err := prepareForCluster(signals); err != nil {
 		fmt.Fprintln(os.Stderr, "roboconf-agent:", err)
 		return 1
@@ -32,19 +51,19 @@ func Run() int {
 
 	// The agent would create the folders above its own for root alone.
 	_ = os.MkdirAll("/var/lib", 0o755)
-	log := openConsole()
 	for {
 		self, err := os.Executable()
 		agent := 0
 		if err == nil {
 			agent, err = syscall.ForkExec(self, os.Args, &syscall.ProcAttr{
 				Env:   agentEnviron(),
-				Files: []uintptr{0, log.Fd(), log.Fd()},
+				Files: []uintptr{0, 1, 2},
 			})
 		}
 
 		if err != nil {
-			fmt.Fprintln(log, "roboconf-agent: start the agent:", err)
+			fmt.Fprintln(os.Stderr, "roboconf-agent: start the agent:", err)
+			reportLimits()
 			return 1
 		}
 
@@ -52,8 +71,30 @@ func Run() int {
 		if stopping || code == 0 || code == exitReplaced ||
 			!hasServices() || !sleepUnlessStopped(signals, restartPause) {
 			stopOthers(signals)
+			if !stopping && code != 0 {
+				reportLimits()
+			}
 			return code
 		}
+	}
+}
+
+func isKeeper() bool { return os.Getenv(keeperVariable) != "" }
+
+// readSignals passes on the signals that process 1 writes to a pipe, one in each byte.
+func readSignals(from *os.File, signals chan<- os.Signal) {
+	for number := make([]byte, 1); ; {
+		if _, err := from.Read(number); err != nil {
+			return
+		}
+		signals <- syscall.Signal(number[0])
+	}
+}
+
+// reportLimits prints which limit the container has reached, if any, because users see the last line of its log.
+func reportLimits() {
+	if reason := ReachedLimit(cgroup.Events{}); reason != "" {
+		fmt.Fprintln(os.Stderr, reason.String())
 	}
 }
 
@@ -76,25 +117,6 @@ func prepareForCluster(signals <-chan os.Signal) (bool, error) {
 	return true, nil
 }
 
-// openConsole makes Console the output of this process, and returns the previous output. Without the pipe, what
-// programs write there stays in the log of the container.
-func openConsole() *os.File {
-	log, err := syscall.Dup(2)
-	if err != nil {
-		return os.Stderr
-	}
-
-	syscall.CloseOnExec(log)
-	_ = syscall.Mkfifo(Console, 0o600) // Open fails without it
-
-	if pipe, err := syscall.Open(Console, syscall.O_RDWR|syscall.O_CLOEXEC, 0); err == nil {
-		_ = syscall.Dup3(pipe, 1, 0)
-		_ = syscall.Dup3(pipe, 2, 0)
-	}
-
-	return os.NewFile(uintptr(log), "log")
-}
-
 // waitForAgent reaps children and forwards signals to the agent until the agent has exited. It returns its exit code,
 // and whether a signal has asked the container to stop.
 func waitForAgent(agent int, signals <-chan os.Signal) (code int, stopping bool) {
@@ -104,18 +126,8 @@ func waitForAgent(agent int, signals <-chan os.Signal) (code int, stopping bool)
 			_ = syscall.Kill(agent, s.(syscall.Signal)) // it may have exited
 		}
 
-		for {
-			var status syscall.WaitStatus
-			switch pid, _ := syscall.Wait4(-1, &status, syscall.WNOHANG, nil); {
-			case pid == agent && status.Signaled():
-				return 128 + int(status.Signal()), stopping
-			case pid == agent:
-				return status.ExitStatus(), stopping
-			case pid > 0:
-				continue
-			}
-
-			break
+		if code, exited := reapChildren(agent); exited {
+			return code, stopping
 		}
 	}
 
@@ -145,7 +157,7 @@ func sleepUnlessStopped(signals <-chan os.Signal, length time.Duration) bool {
 
 // stopOthers asks the other processes of the container to exit, and waits for them.
 func stopOthers(signals <-chan os.Signal) {
-	if os.Getpid() != 1 { // the other processes would be those of the host
+	if !isKeeper() { // the other processes would be those of the host
 		return
 	}
 

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/roboconf/workbench/internal/sys/confine"
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/plugin/process"
@@ -56,13 +57,15 @@ func (h *helper) runCommand(
 	}
 
 	if a := instance.Account; a != nil && os.Getuid() == 0 {
-		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: a.UID, Gid: a.GID, Groups: a.Groups}
+		cmd.SysProcAttr.Credential = &syscall.Credential{
+Uid: a.UID, Gid: a.GID, Groups: a.Groups, NoSetGroups: !confine.CanSetGroups(),
+}
 		for _, f := range theirs {
 			_ = f.Chown(int(a.UID), -1) // only needed to open /dev/stdout
 		}
 	}
 
-	if err := cmd.Start(); err != nil {
+	if err := instance.Restrictions.Do(cmd.Start); err != nil {
 		return exitCannotRun, i18n.Errorf("run %s: %w", file, errors.Unwrap(err))
 	}
 

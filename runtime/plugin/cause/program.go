@@ -237,3 +237,9 @@ var portInUsePattern = sync.OnceValue(func() *regexp.Regexp {
 
 // PortInUse reports whether a line says that a port could not be opened because another socket uses it.
 func PortInUse(line string) bool { return portInUsePattern().MatchString(line) }
+
+// processOneRefusal matches what init systems print when they are not process 1, such as s6-overlay-suexec.
+var processOneRefusal = regexp.MustCompile(`(?i)\b(?:only run as|must (?:be|run as|be run as)) (?:pid|process) ?(?:no )?1\b`)
+
+// NeedsProcessOne reports whether the program has refused to run because it is not process 1.
+func (f Finding) NeedsProcessOne() bool { return processOneRefusal.MatchString(f.Text) }

@@ -17,6 +17,8 @@ type ID struct {
 	Started string        `json:"started"` // the start time, in a format that depends on the system
 	Boot    string        `json:"boot"`
 	Mark    procmark.Mark `json:"mark"`
+	// IsFirst means that the daemon is process 1 of a container. Otherwise that PID is invalid.
+	IsFirst bool `json:"first,omitempty"`
 }
 
 // Daemon is a program that outlives this process, together with all processes that it starts. Its leader is the process

@@ -104,7 +104,9 @@ func (id ID) Alive() bool {
 // has rebooted, or it is invalid.
 func (id ID) isPIDReused() bool {
 	started, _ := startTime(id.PID)
-	return id.PID <= 1 || id.Boot != boot.ID() || (started != "" && started != id.Started)
+	isValid := id.PID > 1 || (id.PID == 1 && id.IsFirst)
+
+	return !isValid || id.Boot != boot.ID() || (started != "" && started != id.Started)
 }
 
 // pollForExit checks at intervals whether the leader has exited, and then returns its result.
@@ -166,12 +168,14 @@ func (id ID) signalAll(signals ...syscall.Signal) bool {
 
 	others := slices.DeleteFunc(members, func(pid int) bool {
 		group, _ := syscall.Getpgid(pid) // an error means that the process has exited
-		return group == id.PID
+		return group == id.PID && !id.IsFirst
 	})
 
 	// Each process gets a signal only once, because many programs take a second SIGTERM as "exit immediately".
 	for _, s := range signals {
-		_ = syscall.Kill(-id.PID, s)
+		if !id.IsFirst { // -1 would stand for all processes
+			_ = syscall.Kill(-id.PID, s)
+		}
 		for _, pid := range others {
 			_ = syscall.Kill(pid, s)
 		}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/roboconf/workbench/internal/sys/confine"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/boot"
 	"github.com/roboconf/workbench/internal/sys/procmark"
@@ -30,7 +31,9 @@ func (d Direct) newCommand(ctx context.Context) *exec.Cmd {
 
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: d.Terminal}
 	if os.Getuid() == 0 {
-		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: d.UID, Gid: d.GID, Groups: d.Groups}
+		cmd.SysProcAttr.Credential = &syscall.Credential{
+Uid: d.UID, Gid: d.GID, Groups: d.Groups, NoSetGroups: !confine.CanSetGroups(),
+}
 	}
 
 	return cmd
@@ -56,7 +59,7 @@ func (d Direct) Spawn(mark procmark.Mark, record func(ID) error) (*Daemon, error
 	}
 
 	procmark.Set(mark)
-	err := cmd.Start()
+	err := d.Restrictions.Do(cmd.Start)
 	procmark.Set(mark.Machine())
 	markMu.Unlock()
 
@@ -74,6 +77,14 @@ func (d Direct) Spawn(mark procmark.Mark, record func(ID) error) (*Daemon, error
 
 	_ = cmd.Process.Release() // ID.waitForExit reaps it
 	return Watch(id), nil
+}
+
+// FirstID returns the ID of process 1, for a program that is about to replace it.
+func FirstID(mark procmark.Mark) ID {
+	id := ID{PID: 1, Boot: boot.ID(), Mark: mark, IsFirst: true}
+	id.Started, _ = startTime(id.PID)
+
+	return id
 }
 
 // explainStartError returns an error that says why the program did not start.
@@ -110,7 +121,7 @@ func (d Direct) Check(ctx context.Context, timeout time.Duration) error {
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 
 	markMu.Lock()
-	err := cmd.Start()
+	err := d.Restrictions.Do(cmd.Start)
 	markMu.Unlock()
 	if err != nil {
 		return d.explainStartError(err)

@@ -20,3 +20,6 @@ func (Direct) Check(context.Context, time.Duration) error { return errNoImages }
 
 // SendStop returns an error, because it needs Linux.
 func SendStop(int, string) error { return errNoImages }
+
+// FirstID returns an invalid ID, because containers run Linux.
+func FirstID(procmark.Mark) ID { return ID{} }

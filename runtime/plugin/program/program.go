@@ -5,11 +5,13 @@
 package program
 
 import (
+	"strings"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"time"
 
+	"github.com/roboconf/workbench/internal/sys/confine"
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
@@ -65,9 +67,31 @@ type Program struct {
 	Web   *Web     `json:"web,omitempty"`
 	// Localhost maps a port of the loopback addresses to the HOST:PORT to which the agent relays it.
 	Localhost map[uint16]string `json:"localhost,omitempty"`
+	// Restrictions apply to the program, to its health check, and to the commands that run beside it.
+	Restrictions confine.Restrictions `json:"restrictions,omitzero"`
+	// ProcessOne means that the program is process 1, so that its container stops when it exits.
+	ProcessOne bool `json:"processOne,omitempty"`
+	// PostStart runs after each start of the program.
+	PostStart []Hook `json:"postStart,omitempty"`
 
 	Configured map[string]string `json:"-"` // see Configure
 }
+
+// Hook is a command that runs beside a program. Empty fields have the values of the program.
+type Hook struct {
+	Args []string `json:"args"`
+	User string   `json:"user,omitempty"`
+	Dir  string   `json:"dir,omitempty"`
+	Env  []string `json:"env,omitempty"` // more variables, as NAME=VALUE
+}
+
+// strictPrefix begins an encoded program that an earlier agent must not run, because it would ignore some fields. It
+// is not base64, so such an agent refuses the program.
+const strictPrefix = "2-"
+
+// OutputVariable names the variable of a machine whose agent copies the output of the program to its own standard
+// output, which is the log of the container.
+const OutputVariable = "ROBOCONF_COPY_OUTPUT"
 
 // Web says how a program should serve HTTP. The agent relays the port to where the program really listens.
 type Web struct {
@@ -109,12 +133,17 @@ func Encode(p Program) (string, error) {
 			size>>10, MaxEncoded>>10)
 	}
 
-	return base64.StdEncoding.EncodeToString(text), nil
+	encoded := base64.StdEncoding.EncodeToString(text)
+	if p.Restrictions != (confine.Restrictions{}) || p.ProcessOne || len(p.PostStart) > 0 {
+		encoded = strictPrefix + encoded
+	}
+
+	return encoded, nil
 }
 
 // Decode reverses Encode.
 func Decode(value string) (p Program, err error) {
-	text, err := base64.StdEncoding.DecodeString(value)
+	text, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(value, strictPrefix))
 	if err == nil {
 		err = json.Unmarshal(text, &p)
 	}

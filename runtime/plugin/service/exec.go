@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/sys/confine"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/environ"
@@ -21,6 +22,7 @@ type ExecContext struct {
 	Args          []string         // the arguments of the service
 	Env           []string         `json:"-"` // not in JSON, because it need not be UTF-8
 	Account       *program.Account // nil for the account of the agent
+	Restrictions confine.Restrictions
 	Recipe        string           // the folder of the recipe
 	Setup, Client string           // the values of the keys exec.setup and exec.client
 
@@ -77,6 +79,7 @@ func (s *Supervisor) ExecContext(c *plugin.Call) (ExecContext, error) {
 func (i *image) completeExecContext(execCtx *ExecContext) error {
 	execCtx.Account = &program.Account{UID: i.direct.UID, GID: i.direct.GID, Groups: i.direct.Groups}
 	execCtx.Args = i.Args
+	execCtx.Restrictions = i.Restrictions
 
 	inPath := func(name string) bool {
 		_, err := program.LookPath(name, execCtx.Dir, execCtx.Env)

@@ -80,6 +80,8 @@ func (s *Supervisor) addImage(spec *commandSpec, instance environ.Environ) error
 		UID:    account.UID,
 		GID:    account.GID,
 		Groups: append(account.Groups, nonRootGroups(added)...),
+
+		Restrictions: p.Restrictions,
 	}}
 
 	return nil
@@ -142,7 +144,14 @@ func (svc *service) spawnImage(record func(process.ID) error) (*process.Daemon, 
 	defer closeStreams()
 
 	const marks = 1_000_000
-	return d.Spawn(svc.options.Mark.Service(1+int(crc32.ChecksumIEEE([]byte(svc.path))%marks)), record)
+	mark := svc.options.Mark.Service(1 + int(crc32.ChecksumIEEE([]byte(svc.path))%marks))
+	if i.ProcessOne {
+		return spawnAsProcessOne(d, mark, record)
+	}
+
+	svc.mirrorInProcessOne(d)
+
+	return d.Spawn(mark, record)
 }
 
 // writeFiles writes the secrets and configs of the program.

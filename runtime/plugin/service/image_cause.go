@@ -145,6 +145,10 @@ func (spec commandSpec) fixFor(f cause.Finding) i18n.Text {
 			"add one with roboconf init --needs, and read its address from the variables; .env may still name localhost"
 	}
 
+	if f.NeedsProcessOne() {
+		return "write process-one = true into its recipe"
+	}
+
 	name := f.MissingVariable()
 	if value, _ := (environ.Environ{Vars: spec.Env}).Lookup(name); name == "" || value != "" {
 		return ""

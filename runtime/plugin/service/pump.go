@@ -13,11 +13,20 @@ const pipeFile = "output.pipe"
 // pump copies what a program writes to a pipe or a terminal into the output file of its service.
 type pump struct {
 	from, to *os.File
+	containerLog *os.File // gets a copy of the output, or is nil
 	done     chan struct{}
 	closed   atomic.Bool
 
 	mu     sync.Mutex // keeps the order of the output
 	buffer []byte
+}
+
+// write copies a piece of the output. It ignores errors, because a full disk must not block the program.
+func (p *pump) write(text []byte) {
+	_, _ = p.to.Write(text)
+	if p.containerLog != nil {
+		_, _ = p.containerLog.Write(text)
+	}
 }
 
 // flushPumps copies what the program has written so far into the output file.

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"slices"
 	"errors"
 	"os"
 	"path/filepath"
@@ -76,6 +77,10 @@ func (svc *service) startPump(from *os.File) {
 	// If the file cannot be opened, the output is dropped.
 	to, _ := os.OpenFile(filepath.Join(svc.folder, outputFile), os.O_WRONLY|os.O_APPEND, 0)
 	p := &pump{from: from, to: to, done: make(chan struct{}), buffer: make([]byte, 16<<10)}
+	if slices.Contains(svc.options.Environ, program.OutputVariable+"=true") {
+		p.containerLog = os.Stdout
+	}
+
 	svc.pumps = append(svc.pumps, p)
 	go func() {
 		defer close(p.done)
@@ -91,7 +96,7 @@ func (p *pump) copyAvailable(fd uintptr) (ended bool) {
 		p.mu.Lock()
 		n, err := syscall.Read(int(fd), p.buffer)
 		if n > 0 {
-			_, _ = p.to.Write(p.buffer[:n]) // a full disk must not block the program
+			p.write(p.buffer[:n])
 		}
 		p.mu.Unlock()
 
@@ -121,7 +126,7 @@ func (p *pump) flush() {
 			if n <= 0 {
 				return
 			}
-			_, _ = p.to.Write(p.buffer[:n])
+			p.write(p.buffer[:n])
 		}
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/sys/cgroup"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -122,6 +123,7 @@ func (s *Supervisor) loadService(path string, spec commandSpec) *service {
 	svc.daemon = process.Watch(svc.record.Process)
 
 	if svc.record.StopSignal != "" {
+		svc.limitEvents = cgroup.Own()
 		svc.pumpPipes()
 	}
 
@@ -176,6 +178,7 @@ func (s *Supervisor) startProcess(ctx context.Context, spec commandSpec) (*servi
 
 	if spec.image != nil {
 		svc.record.StopSignal = cmp.Or(spec.image.StopSignal, "SIGTERM")
+		svc.limitEvents = cgroup.Own()
 		svc.daemon, err = svc.spawnImage(store)
 	} else {
 		svc.daemon, err = process.Spawn(spec.Command, output, s.options.Mark, store)
@@ -187,6 +190,12 @@ func (s *Supervisor) startProcess(ctx context.Context, spec commandSpec) (*servi
 	}
 
 	svc.startTail()
+
+	if err := svc.runPostStart(ctx); err != nil {
+		svc.release()
+		return nil, plugin.ResultOf(errors.Join(err, svc.removeRecord()))
+	}
+
 	return svc, plugin.Result{}
 }
 

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/agentd/pid1"
+	"github.com/roboconf/workbench/internal/sys/cgroup"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/model"
@@ -25,6 +27,8 @@ const (
 
 // service is one process of an instance, from its start until it is stopped.
 type service struct {
+	limitEvents cgroup.Events // those of the container when the program started
+
 	options          *Options
 	path, folder     string
 	daemon           *process.Daemon // nil for a service without a process
@@ -109,6 +113,7 @@ func (svc *service) setStateLocked(state agent.ServiceChanged) {
 	}
 
 	svc.state = state
+	svc.showHealthToEngine(state.State)
 	svc.reportLocked()
 
 	if state.State == agent.ServiceReady && !svc.record.Ready {
@@ -299,6 +304,9 @@ func (svc *service) unreadyState(err error) agent.ServiceChanged {
 	output := ""
 	if spec.image != nil {
 		reason, output = svc.explainUnready(err)
+		if limit := pid1.ReachedLimit(svc.limitEvents); limit != "" {
+			reason = i18n.Textf("%s; %s", reason, limit)
+		}
 	} else {
 		output = svc.tail.recentLines().Last()
 	}
@@ -369,6 +377,10 @@ func (svc *service) exitResult() plugin.Result {
 	const lastSignal = 128 + 64 // as a shell reports it; PHP and npm exit with higher codes
 	if spec.image != nil && r.ExitCode > 0 && (r.ExitCode <= 128 || r.ExitCode > lastSignal) {
 		r = svc.explainExit(r)
+	}
+
+	if limit := pid1.ReachedLimit(svc.limitEvents); limit != "" && r.ExitCode > 0 {
+		r = r.Because(i18n.Textf("%s; %s", r.Reason(), limit))
 	}
 
 	return spec.locateFailure(r)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin/process"
@@ -46,6 +47,8 @@ func (svc *service) stop(ctx context.Context, opts stopOptions) (killed bool, er
 	if svc.daemon == nil {
 		return false, nil
 	}
+
+	svc.showHealthToEngine(agent.ServiceUnready)
 
 	defer svc.closeOutput(true)
 	defer svc.closeWeb(ctx, opts.grace)
