@@ -21,6 +21,7 @@ import (
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/runtime/agentd/pid1"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secretenv"
 	"github.com/roboconf/workbench/internal/sys/openfiles"
@@ -161,9 +162,8 @@ func (h *Handler) prepareMachine(
 	if h.lasting {
 		makeLasting(&cfg.options)
 	}
-	if cfg.runsImage() || h.lasting {
-		cfg.address, err = h.fixedAddress(ctx, e, cfg.network, spec.Key)
-	}
+
+	err = h.prepareNetworks(ctx, e, spec, cfg)
 	if !cfg.runsImage() && err == nil {
 		cfg.usesHostPrograms, err = e.usesHostPrograms(ctx, tag)
 	}
@@ -174,9 +174,10 @@ func (h *Handler) prepareMachine(
 
 	cfg.noEngineInit = cfg.usesHostPrograms // the mounted programs would hide the engine's init process
 
-	cfg.userDataFile, err = h.createUserDataFile(ctx, e, cfg.asLabelled(spec))
-	if err != nil {
-		return "", err
+	if !cfg.lacksFileAccess() {
+		if cfg.userDataFile, err = h.createUserDataFile(ctx, e, cfg.asLabelled(spec)); err != nil {
+			return "", err
+		}
 	}
 
 	cfg.owner = h.owner(spec.Key.App)
@@ -342,12 +343,16 @@ func (s machineSettings) createOptions(spec target.Spec, tag string, canMount bo
 
 	if s.runsImage() {
 		s.adaptToImage(&request, key)
-		if host.ReadonlyRootfs && !canMount {
+		s.adaptToProgram(&request)
+
+		if host.ReadonlyRootfs && (!canMount || s.lacksFileAccess()) {
 			for _, folder := range agentCopyFolders {
 				host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeVolume, Target: folder})
 			}
 		}
 	}
+
+	s.applyNetworks(&request, key.Domain)
 
 	return request
 }
@@ -517,7 +522,11 @@ func (c machineContainer) toMachine(ctx context.Context, cfg machineSettings) ta
 	m.Phase = phaseByState[c.State.Status]
 
 	if c.NetworkSettings != nil {
-		m.Address = containerAddress(c.NetworkSettings.Networks, cfg.network)
+		primary := cfg.network
+		if cfg.needsLink() && c.HostConfig != nil {
+			primary = string(c.HostConfig.NetworkMode)
+		}
+		m.Address = containerAddress(c.NetworkSettings.Networks, primary)
 	}
 
 	switch c.State.Status {
@@ -528,6 +537,9 @@ func (c machineContainer) toMachine(ctx context.Context, cfg machineSettings) ta
 		m.Reason = fmt.Sprintf("its agent ended with exit code %d", c.State.ExitCode)
 		if c.State.OOMKilled {
 			m.Reason = "it ran out of memory"
+			if limit := c.containerVariable(pid1.MemoryLimitVariable); limit != "" {
+				m.Reason = pid1.MemoryLimitText(limit).String()
+			}
 		}
 
 		if words := c.engine.lastLogLine(ctx, c.ID); words != "" {
@@ -574,8 +586,23 @@ func (h *Handler) startMachine(
 		return err
 	}
 
+	if cfg.needsLink() {
+		if err := h.startLink(ctx, e, machine.key.Domain, cfg, userData); err != nil {
+			return err
+		}
+	}
+
+	guests, err := machine.runningGuests(ctx, cfg)
+	if err != nil {
+		return err
+	}
+
 	restored := false
 	if machine.State.Status == container.StateCreated {
+		if err := h.joinOtherNetworks(ctx, machine, cfg); err != nil {
+			return err
+		}
+
 		restored, err = h.restoreWritten(ctx, machine)
 		if err = errors.Join(err, h.restoreData(ctx, machine)); err != nil {
 			return i18n.Errorf("restore the data of the machine that it replaces: %w", err)
@@ -598,7 +625,7 @@ func (h *Handler) startMachine(
 		err = errors.Join(err, e.RemoveVolume(ctx, writtenVolume.volumeName(machine.key)))
 	}
 
-	return err
+	return errors.Join(err, h.reattachGuests(ctx, machine, guests))
 }
 
 // writeUserData writes the user data into the file that a container mounts. If it mounts none, it returns the file that
@@ -667,6 +694,9 @@ func (h *Handler) advance(ctx context.Context, spec target.Spec) (bool, error) {
 	case container.StateRunning, container.StatePaused:
 		return true, nil
 	case container.StateCreated, container.StateExited:
+		if spec.UserData != "" && machine.hasLostOwner(ctx) {
+			return false, h.recreateGuest(ctx, spec, cfg)
+		}
 		return false, h.startMachine(ctx, e, machine, cfg, spec.UserData)
 	}
 

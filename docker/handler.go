@@ -69,6 +69,8 @@ type Handler struct {
 	// restoreMu is held while written files are compared with the files in shared volumes, and copied there.
 	restoreMu    sync.Mutex
 	writtenLocks sync.Map // see lockWritten
+	// networkMu is held while a network or the link is created.
+	networkMu sync.Mutex
 
 	mu             sync.Mutex
 	engines        map[string]*Engine // by endpoint
@@ -192,6 +194,16 @@ type machineSettings struct {
 	owner    Owner
 	// address is the fixed address of the container. It is zero if the engine chooses one.
 	address netip.Addr
+
+	// networks is empty if the container has a networkMode.
+	networks    []image.Network
+	networkMode image.NetworkMode
+	namespace   string // see image.NamespaceProperty
+	// attachments is empty unless the container has networks of its own.
+	attachments []attachment
+	// namespaceOwner is the container whose network namespace this one shares.
+	namespaceOwner      string
+	droppedCapabilities []string
 }
 
 // publishedPort is a port of the machine that is also open on the engine's host.
@@ -222,6 +234,16 @@ func (h *Handler) parseSettings(properties map[string]string) (machineSettings, 
 	}
 
 	s.image = readImage(r)
+	s.namespace = r.Text(image.NamespaceProperty)
+	s.droppedCapabilities = r.List(image.CapDropProperty)
+
+	var err error
+	if s.networkMode, err = image.ParseNetworkMode(r.Text(image.NetworkModeProperty)); err != nil {
+		r.Wrong(image.NetworkModeProperty, err.Error())
+	}
+	if s.networks, err = image.NetworksIn(properties); err != nil {
+		r.Wrong(image.NetworksProperty, err.Error())
+	}
 
 	for key, text := range targetkeys.Refusals(Name, properties) {
 		r.Wrong(key, text)
@@ -381,7 +403,7 @@ func containerAddress(networks map[string]*network.EndpointSettings, ownNetwork 
 	}
 
 	first := text(networks[ownNetwork])
-	for _, n := range networks { // machines created here have only one
+	for _, n := range networks {
 		first = cmp.Or(first, text(n))
 	}
 

@@ -25,6 +25,10 @@ func (h *Handler) Harm(ctx context.Context, spec target.Spec, kind target.FaultK
 	) error {
 		api := c.engine.api
 		isRunning := c.State.Running
+		if (kind == target.Unplug || kind == target.Plug) && (cfg.hasOwnNetworks() || cfg.needsLink()) {
+			return i18n.Errorf("%w for a machine with networks of its own", errors.ErrUnsupported)
+		}
+
 		var err error
 		switch kind {
 		case target.EndAgent:

@@ -94,10 +94,10 @@ func parseMounts(r *target.Reader, properties map[string]string) (list []image.V
 	return list
 }
 
-// fixedAddress returns the address that all machines at a path get, because programs such as nginx remember addresses.
-// The address is in the upper half of the network, which the engine assigns last. It is zero if the network allows no
-// fixed addresses.
-func (h *Handler) fixedAddress(ctx context.Context, e *Engine, networkName string, k target.Key) (netip.Addr, error) {
+// fixedAddress returns the address that all machines at a path get in a network, because programs such as nginx remember
+// addresses. It is stored in addressFile. The address is in the upper half of the network, which the engine assigns last.
+// It is zero if the network allows no fixed addresses.
+func (h *Handler) fixedAddress(ctx context.Context, e *Engine, networkName, addressFile string) (netip.Addr, error) {
 	if h.sharedDir == "" {
 		return netip.Addr{}, nil
 	}
@@ -113,7 +113,6 @@ func (h *Handler) fixedAddress(ctx context.Context, e *Engine, networkName strin
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	addressFile := h.keptFile(k, addressSuffix)
 	used := map[netip.Addr]bool{lastAddress(subnet): true}
 	files, _ := filepath.Glob(filepath.Join(filepath.Dir(addressFile), "*"+addressSuffix)) // the pattern is valid
 	for _, file := range files {

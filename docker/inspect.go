@@ -14,6 +14,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/runtime/plugin/program"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -114,6 +115,11 @@ func (h *Handler) FollowLog(ctx context.Context, spec target.Spec, since time.Ti
 		after := since.Add(1)
 		o.Since = fmt.Sprintf("%d.%09d", after.Unix(), after.Nanosecond())
 		o.Tail = "all"
+	}
+
+	// The standard output of a machine that runs an image is that of its program.
+	if machine, err := e.inspectMachine(ctx, spec.Key); err == nil {
+		o.ShowStdout = machine.containerVariable(program.OutputVariable) == ""
 	}
 
 	logs, err := e.api.ContainerLogs(ctx, spec.Key.Name(maxNameLength), o)

@@ -48,7 +48,11 @@ func (e *Engine) Network(ctx context.Context, deployment string) (Network, error
 	name := networkName(deployment)
 	found, err := e.api.NetworkInspect(ctx, name, client.NetworkInspectOptions{})
 	if isNotFound(err) {
-		if err = e.createNetwork(ctx, name, deployment); err == nil {
+		options := client.NetworkCreateOptions{
+			Driver: "bridge",
+			Labels: map[string]string{LabelDeployment: deployment, LabelRole: "network"},
+		}
+		if err = e.createNetwork(ctx, name, options); err == nil {
 			found, err = e.api.NetworkInspect(ctx, name, client.NetworkInspectOptions{})
 		}
 	}
@@ -74,16 +78,16 @@ func (e *Engine) Network(ctx context.Context, deployment string) (Network, error
 // errSubnetLost means that the engine has refused the subnet that it had proposed.
 var errSubnetLost = i18n.Errorf("another network may have taken its addresses")
 
-// createNetwork creates the network of a deployment. It tries again if other users of the engine create networks at the
+// createNetwork creates a network. It tries again if other users of the engine create networks at the
 // same moment.
-func (e *Engine) createNetwork(ctx context.Context, name, deployment string) error {
+func (e *Engine) createNetwork(ctx context.Context, name string, o client.NetworkCreateOptions) error {
 	const (
 		tries = 10
 		pause = 50 * time.Millisecond
 	)
 
 	for try := 1; ; try++ {
-		err := e.tryCreateNetwork(ctx, name, deployment)
+		err := e.tryCreateNetwork(ctx, name, o)
 		if try == tries || !errors.Is(err, errSubnetLost) {
 			return err
 		}
@@ -95,15 +99,11 @@ func (e *Engine) createNetwork(ctx context.Context, name, deployment string) err
 }
 
 // tryCreateNetwork creates the network twice. The first time the engine chooses a free subnet. The second time that
-// subnet is given explicitly, because the engine accepts fixed addresses only then.
-func (e *Engine) tryCreateNetwork(ctx context.Context, name, deployment string) error {
-	o := client.NetworkCreateOptions{
-		Driver: "bridge",
-		Labels: map[string]string{LabelDeployment: deployment, LabelRole: "network"},
-	}
-
+// subnet is given explicitly, because the engine accepts fixed addresses only then. Once is enough if o has
+// a subnet.
+func (e *Engine) tryCreateNetwork(ctx context.Context, name string, o client.NetworkCreateOptions) error {
 	free, err := e.api.NetworkCreate(ctx, name, o)
-	if err != nil {
+	if err != nil || o.IPAM != nil {
 		return err
 	}
 
@@ -154,7 +154,7 @@ func (e *Engine) LacksNames(ctx context.Context, deployment string) bool {
 // ErrNetworkStays means that an engine does not remove an unused network.
 var ErrNetworkStays = i18n.Errorf("the engine considers the network still in use; it can be removed after a restart of the engine")
 
-// RemoveNetwork removes the network of a deployment. It succeeds if the network does not exist.
+// RemoveNetwork removes the networks of a deployment, and its link. It succeeds if they do not exist.
 func (e *Engine) RemoveNetwork(ctx context.Context, deployment string) error {
 	name := networkName(deployment)
 	found, err := e.api.NetworkInspect(ctx, name, client.NetworkInspectOptions{})
@@ -165,6 +165,9 @@ func (e *Engine) RemoveNetwork(ctx context.Context, deployment string) error {
 
 	if err == nil {
 		e.removeProbe(ctx, deployment)
+		err = errors.Join(e.removeLink(ctx, deployment), e.removeSeparateNetworks(ctx, deployment))
+	}
+	if err == nil {
 		_, err = e.api.NetworkRemove(ctx, found.Network.ID, client.NetworkRemoveOptions{})
 	}
 

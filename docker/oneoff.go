@@ -17,6 +17,7 @@ import (
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/runtime/agentd/brokerlink"
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agentd/dbscan"
@@ -232,7 +233,7 @@ func oneOffOptions(machine machineContainer, q target.OneOff, readOnly []string)
 			Env:          append([]string{pid1.Variable + "=1"}, openFilesEnv(host)...),
 			User:         machine.Config.User,
 			StopSignal:   machine.Config.StopSignal,
-			Healthcheck:  machine.Config.Healthcheck,
+			Healthcheck:  &container.HealthConfig{Test: []string{"NONE"}},
 			Labels:       labels,
 			OpenStdin:    true,
 			StdinOnce:    true,
@@ -246,7 +247,7 @@ func oneOffOptions(machine machineContainer, q target.OneOff, readOnly []string)
 // oneOffMounts returns the mounts of a machine without the credentials of its agent, and with new anonymous volumes.
 func oneOffMounts(mounts []mount.Mount, readOnly []string) (list []mount.Mount) {
 	for _, m := range mounts {
-		if m.Target == userDataPath {
+		if m.Target == userDataPath || m.Target == brokerlink.Folder {
 			continue
 		}
 

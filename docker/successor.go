@@ -11,6 +11,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/target"
@@ -91,7 +92,7 @@ func (h *Handler) takeOverSuccessor(
 		return none, true, i18n.Errorf("restore the data of the machine that it replaces: %w", err)
 	}
 
-	if err := h.moveAddress(c, temporary); err != nil {
+	if err := h.moveAddress(c, temporary, cfg.networks); err != nil {
 		return none, true, err
 	}
 
@@ -146,7 +147,7 @@ func (h *Handler) inheritFiles(ctx context.Context, c machineContainer) error {
 
 // moveAddress makes the address of a container the fixed address of its machine, instead of that of the temporary
 // replica. The next successor then gets another one.
-func (h *Handler) moveAddress(c machineContainer, temporary target.Key) error {
+func (h *Handler) moveAddress(c machineContainer, temporary target.Key, networks []image.Network) error {
 	if h.sharedDir == "" {
 		return nil
 	}
@@ -156,10 +157,15 @@ func (h *Handler) moveAddress(c machineContainer, temporary target.Key) error {
 
 	h.beforeChange("move the address")
 
-	err := os.Rename(h.keptFile(temporary, addressSuffix), h.keptFile(c.key, addressSuffix))
-	if errors.Is(err, fs.ErrNotExist) { // the address has been moved before, or the engine has chosen it
-		return nil
+	for _, n := range networks {
+		suffix := addressSuffixIn(n)
+
+		// The file is missing if the address has been moved before, or if the engine has chosen it.
+		err := os.Rename(h.keptFile(temporary, suffix), h.keptFile(c.key, suffix))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
 	}
 
-	return err
+	return nil
 }

@@ -42,6 +42,12 @@ func (s machineSettings) asTemporaryReplica() machineSettings {
 	s.aliases = nil
 	s.hostname = ""
 
+	s.networks = slices.Clone(s.networks)
+	for i := range s.networks {
+		s.networks[i].Aliases = nil
+		s.networks[i].Addresses = nil
+	}
+
 	private := snapshotFolders(s.labels)
 	s.volumes = slices.DeleteFunc(slices.Clone(s.volumes), func(v keptFolder) bool {
 		return slices.Contains(private, v.folder)

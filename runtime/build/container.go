@@ -44,6 +44,7 @@ func (c *component) readContainer() {
 	}
 
 	c.readPorts()
+	c.readNetworks()
 	c.readVolumes()
 	c.checkDefinitionsAreUsed()
 
@@ -224,7 +225,9 @@ func (c *component) machineVolumes() string {
 
 // machineProperties returns all properties of the component's machine. The image must exist.
 func (c *component) machineProperties() map[string]string {
-	encoded, err := program.Encode(c.mergedProgram())
+	merged := c.mergedProgram()
+
+	encoded, err := program.Encode(merged)
 	if err != nil {
 		c.addProblem(image.KeyEnvFiles, "%w", err)
 	} else if c.hasPrivateValues {
@@ -241,6 +244,8 @@ func (c *component) machineProperties() map[string]string {
 	if c.hasOptionalPorts() {
 		all[variablePrefix+program.OptionalPortsVariable] = "true"
 	}
+
+	all[image.CapDropProperty] = c.containerDrops(merged)
 	all[model.DockerReads] = c.readsProperty()
 	all[template.VariablesKey+"_FILES"] = c.labFilesDigest()
 	all[variablePrefix+program.Variable(c.name)] = encoded

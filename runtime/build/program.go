@@ -58,6 +58,7 @@ func (c *component) readProgram() {
 	c.readHealth()
 	c.readWeb()
 	c.readLocalhost()
+	c.readPostStart()
 
 	for _, name := range c.keySuffixes(image.KeyFile) {
 		p.Files = append(p.Files, c.readProgramFile(name))
@@ -236,9 +237,6 @@ func (c *component) readProgramFile(name string) program.File {
 	return f
 }
 
-// s6Init is the entry point of s6-overlay, which exits unless it is process 1 (s6-overlay-suexec.c).
-const s6Init = "/init"
-
 // mergedProgram returns the program of the recipe, completed with the defaults of the image. It records a problem if
 // the result cannot run.
 func (c *component) mergedProgram() program.Program {
@@ -249,6 +247,8 @@ func (c *component) mergedProgram() program.Program {
 	p.Dir = cmp.Or(p.Dir, fromImage.Dir)
 	p.User = cmp.Or(p.User, fromImage.User)
 	p.StopSignal = cmp.Or(p.StopSignal, fromImage.StopSignal)
+	p.Restrictions, _ = restrictionsFor(c.droppedCapabilities(), p.User)
+	p.ProcessOne = c.needsProcessOne(p.Args)
 	c.addEnv(&p)
 
 	if len(p.Ports) == 0 && c.runsDefaultProgram() {
@@ -269,10 +269,9 @@ func (c *component) mergedProgram() program.Program {
 	case c.hasKey("run"): // The recipe has its own program.
 	case len(p.Args) == 0:
 		c.addProblem(key, "the image has no ENTRYPOINT and no CMD; set %s", image.KeyCommand)
-	case p.Args[0] == s6Init:
-		c.addProblem(key,
-			"its entry point %s is s6-overlay, which only runs as process 1, and that is the agent here; "+
-				"set %s to the program itself, or use an image without s6", s6Init, image.KeyEntrypoint)
+	case p.ProcessOne && c.Template.App.Graph.Policy(c.name).Job:
+		c.addProblem(key, "a job cannot be process 1, because its exit code would be lost; set %s to the program itself",
+			image.KeyEntrypoint)
 	}
 
 	return p

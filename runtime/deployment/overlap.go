@@ -229,6 +229,10 @@ func (p *planner) planOverlaps(
 			mayTry := facts.surgeRequested || (rollsBack && facts.isProgram)
 			facts.addClients(plan.CallersOf(graph, st.Component, instances), wanted[path], onEngine, mayTry)
 		}
+		if image.HasExclusiveNetwork(wanted[path]) {
+			result.kinds[path] = plan.OverlapNever
+			continue
+		}
 		if !facts.wantsReplica() {
 			continue
 		}

@@ -267,7 +267,7 @@ func (s *Running) defineTargets(ctx context.Context, p Plan, mayExist bool) (ids
 
 		// The variable is set even if it is empty, because a cluster only gives names to machines that have it.
 		if len(t.Images) > 0 && f.runsImages() {
-			properties[platform.VariablePrefix+program.PeersVariable] = peers
+			properties[platform.VariablePrefix+program.PeersVariable] = peers[c.Name]
 		}
 
 		id, failed := s.defineTarget(ctx, c.Name, properties, mayExist)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/services"
@@ -151,17 +152,31 @@ func (s *Running) keepData(c Plan) error {
 // peerNames returns the comma-separated names of the machines that a plan may create together. It is empty for an
 // ordered plan, which creates one machine after another, so that none has to wait for a later one. It is also empty for
 // a single machine, which needs no name and whose name Podman may not resolve.
-func peerNames(c Plan) string {
-	if c.Diff.Ordered() || len(c.files.Images) == 0 || len(c.deployedFiles.App.Instances) < 2 {
-		return ""
+//
+// The result has the names for each machine component, because a name only resolves in the networks of its machine.
+func peerNames(c Plan) map[string]string {
+	machines := c.deployedFiles.App.Instances
+	if c.Diff.Ordered() || len(c.files.Images) == 0 || len(machines) < 2 {
+		return nil
 	}
 
-	var names []string
-	for _, machine := range c.deployedFiles.App.Instances {
-		if !strings.Contains(machine.Name, " ") { // No resolver looks up a name with a space.
-			names = append(names, machine.Name)
+	properties := wantedProperties(c)
+	peers := map[string]string{}
+	for _, machine := range machines {
+		if _, isKnown := peers[machine.Component]; isKnown {
+			continue
 		}
+
+		var names []string
+		for _, other := range machines {
+			isResolvable := !strings.Contains(other.Name, " ") // No resolver looks up a name with a space.
+			if isResolvable && image.ShareNetwork(properties["/"+machine.Name], properties["/"+other.Name]) {
+				names = append(names, other.Name)
+			}
+		}
+
+		peers[machine.Component] = strings.Join(names, ",")
 	}
 
-	return strings.Join(names, ",")
+	return peers
 }

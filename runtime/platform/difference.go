@@ -57,6 +57,10 @@ func describeChangedKey(key string) i18n.Text {
 		return "its ports changed"
 	case key == model.DockerVolumes, key == model.DockerDependencies, strings.HasPrefix(key, model.DockerMountPrefix):
 		return "its volumes changed"
+	case key == image.NetworksProperty, key == image.NetworkModeProperty, strings.HasPrefix(key, image.NetworkPrefix):
+		return "its networks changed"
+	case key == image.NamespaceProperty:
+		return "a container that shares its network changed"
 	case key == template.MountsKey:
 		return "its mounted files changed"
 	case strings.HasPrefix(key, template.VariablesKey):

@@ -40,7 +40,7 @@ const (
 		github.com/Masterminds/semver/v3 github.com/pelletier/go-toml/v2 golang.org/x/mod `
 	engine = dockerfiles + `
 		model/image model/properties model/near model/syntax model/tint runtime/agentd/pid1 runtime/patch/...
-		runtime/agentd/dbscan docker/transfer github.com/klauspost/compress
+		runtime/agentd/dbscan runtime/agentd/brokerlink docker/transfer github.com/klauspost/compress
 		github.com/moby/... github.com/containerd/errdefs github.com/distribution/reference
 		github.com/docker/go-connections github.com/docker/go-units github.com/felixge/httpsnoop
 		github.com/go-logr/... github.com/opencontainers/... go.opentelemetry.io/... `
@@ -153,7 +153,7 @@ var mayReach = []importRule{
 		course internal/testing/english internal/testing/testenv
 		samples catalogue editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"docker", "it creates containers; the caller decides what runs in them", values + engine + `
-		runtime/bus runtime/target docker/hostimage docker/hostport docker/aptconfig docker/dockerfile
+		runtime/bus runtime/target runtime/target/userdata docker/hostimage docker/hostport docker/aptconfig docker/dockerfile
 		model/diag internal/i18n
 		internal/config/targetkeys runtime/plugin/program`},
 	{"docker/aptconfig", leaf, ""},
@@ -542,7 +542,7 @@ var mayReach = []importRule{
 	{"runtime/plugin/plugintest", "it tests any plugin", values + `
 		runtime/fsm runtime/agent runtime/plugin runtime/plugin/... internal/testing/wait`},
 	{"runtime/plugin/service", "it checks services with the handlers of probes", values + probing + `
-		runtime/fsm runtime/agent runtime/plugin runtime/plugin/...`},
+		runtime/fsm runtime/agent runtime/agentd/pid1 runtime/plugin runtime/plugin/...`},
 	{
 		"runtime/probe",
 		"it decides about events from values; handlers on agents and load curves of the simulator measure them",

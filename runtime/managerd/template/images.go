@@ -108,7 +108,7 @@ func (t *Template) WithImages(l Lock) *Template {
 	inTarget := map[string]bool{}
 	for _, c := range g.Components() {
 		if held := imagesOn(g, c); g.IsMachine(c) && len(held) == 1 && l.Components[held[0]].Properties != nil {
-			with.addToTarget(t.Targets, c.Name, t.imageMachineProperties(l, held[0]))
+			with.addToTarget(t.Targets, c.Name, t.imageProperties(l, held[0]))
 			inTarget[c.Name] = true
 		}
 	}
@@ -123,11 +123,13 @@ func (t *Template) WithImages(l Lock) *Template {
 		for _, i := range model.Walk(root.Children) {
 			if t.Images[i.Component] != nil {
 				inherited := InheritedTarget(g, t.Targets, root.Component).Properties()
-				machine.Data = mergeProperties(machine.Data, inherited, t.imageMachineProperties(l, i.Component))
+				machine.Data = mergeProperties(machine.Data, inherited, t.imageProperties(l, i.Component))
 				app.Instances[k] = &machine
 			}
 		}
 	}
+
+	t.joinImportedNetworks(&app, l)
 
 	return &with
 }

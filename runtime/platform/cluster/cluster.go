@@ -186,7 +186,7 @@ func (p *provider) Uses(properties map[string]string, where func(key string) str
 		}
 	}
 
-	return list
+	return append(list, lostIsolation(properties, where)...)
 }
 
 // Check probes the engine of a target. It returns the name of the cluster for users, and the result of the probe.

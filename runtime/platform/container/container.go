@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/retry"
@@ -154,6 +155,8 @@ func (p *Provider) Review(ctx context.Context, q platform.Review) (notes []planl
 			blockers = append(blockers, i18n.FromError(err))
 		}
 
+		blockers = append(blockers, p.networkBlockers(ctx, e, q.Template)...)
+
 		needsNames := len(q.Template.Images) > 0 && len(q.Template.App.Instances) > 1
 		if needsNames && e.LacksNames(ctx, p.deployment.Domain) {
 			notes = append(notes, planline.Warningf("the names of machines do not resolve, because Podman has no DNS: "+
@@ -213,7 +216,9 @@ func (p *Provider) Properties(m manager.Machine, agent []string) map[string]stri
 	properties["handler"] = docker.Name
 	properties["docker.network"] = p.network
 	properties["docker.recipes"] = p.deployment.Recipes
-	agent = p.chooseAgent(agent, properties[model.DockerImageID] != "")
+
+	// The relay of a machine with networks of its own runs in an empty image.
+	agent = p.chooseAgent(agent, properties[model.DockerImageID] != "" || properties[image.NetworksProperty] != "")
 	properties["docker.agent"], properties["docker.agent.args"] = platform.SplitAgent(agent)
 
 	return properties

@@ -104,7 +104,7 @@ func (p *Provider) MissingFor(
 
 // Uses implements platform.HostUser. Variables are resolved only if recipes really run.
 func (p *Provider) Uses(properties map[string]string, where func(key string) string) []trust.Use {
-	list := ImageUses(properties, where)
+	list := append(ImageUses(properties, where), networkUses(properties, where)...)
 	mounted := platform.HostPaths(properties)
 	for key, value := range properties {
 		if p.deployment.Recipes != platform.Run && strings.HasPrefix(key, platform.VariablePrefix) {
