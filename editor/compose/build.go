@@ -26,17 +26,10 @@ func (c *conversion) convertImage(s *service) {
 
 	s.setNonEmpty(image.KeyBuildAfter, formatList(after))
 	s.setNonEmpty(image.KeyPlatform, s.Platform)
-
-	if strings.Contains(s.Image, "linuxserver/") {
-		c.note(s.Name, Left, "image", needsProcess1Note)
-	}
 }
 
-const needsProcess1Note = "it starts with s6-overlay, which must be process 1, but Roboconf is process 1 here; " +
-	"set entrypoint to the program itself"
-
 // convertBuild sets the recipe keys of a service from its Compose section "build". It adds an inline Dockerfile to the
-// generated files, and adds a note if the Dockerfile is missing or starts s6.
+// generated files, and adds a note if the Dockerfile is missing.
 func (c *conversion) convertBuild(s *service) {
 	b := s.Build
 	context, dir := c.recipePath(cmp.Or(b.Context, "."))
@@ -77,9 +70,11 @@ func (c *conversion) convertBuild(s *service) {
 
 	if s.program != nil && s.program.isGenerated() {
 		c.convertGenerated(s)
-	} else if d, file := c.serviceDockerfile(s); d != nil && d.startsS6() && s.Entrypoint == nil {
-		c.note(s.Name, Left, "build", needsProcess1Note)
-	} else if isSchemaJob := s.program != nil && s.program.sqlFiles[s.Name] != ""; d == nil && file != "" && !isSchemaJob {
+		return
+	}
+
+	isSchemaJob := s.program != nil && s.program.sqlFiles[s.Name] != ""
+	if d, file := c.serviceDockerfile(s); d == nil && file != "" && !isSchemaJob {
 		c.note(s.Name, ToDo, "build", "%s is missing, so the image cannot be built", c.lines.displayName(file))
 	}
 }

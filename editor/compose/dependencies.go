@@ -102,7 +102,7 @@ func (c *conversion) readDependencies(s *service) {
 func (c *conversion) networkAliases(s *service) (names []string) {
 	names = []string{s.Name, s.ContainerName}
 	for _, network := range sortedKeys(s.Networks) {
-		if n := s.Networks[network]; n != nil {
+		if n := s.Networks[network]; n != nil && !c.keepsNetworks() {
 			names = append(names, n.Aliases...)
 		}
 	}
@@ -117,43 +117,4 @@ func (c *conversion) networkAliases(s *service) (names []string) {
 
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" })
-}
-
-// noteNetworks reports what is lost because an application has one network.
-func (c *conversion) noteNetworks() {
-	var used []string
-	for _, s := range c.services {
-		if len(s.Networks) == 0 {
-			used = append(used, "default")
-		}
-
-		for _, name := range sortedKeys(s.Networks) {
-			used = append(used, name)
-			if n := s.Networks[name]; n != nil && n.Ipv4Address+n.Ipv6Address+n.MacAddress != "" {
-				c.note(s.Name, Left, "networks",
-					"the fixed address in %s is ignored, because Docker assigns the address", name)
-			}
-		}
-	}
-
-	slices.Sort(used)
-	used = slices.Compact(used)
-	if len(used) > 1 {
-		c.note("", Changed, "networks", "%s become one network, so all services reach each other",
-			strings.Join(used, ", "))
-	}
-
-	for _, name := range used {
-		n := c.project.Networks[name]
-		key := "networks." + name
-		hasCustomDriver := n.Driver != "" && n.Driver != "bridge"
-		switch {
-		case bool(n.External):
-			c.note("", Left, key, "this external network is not joined, so its other containers are not reached")
-		case n.Internal:
-			c.note("", Left, key, "internal is left out, so its services reach the outside")
-		case hasCustomDriver || len(n.DriverOpts)+len(n.Ipam.Config) > 0:
-			c.note("", Left, key, "its driver and addresses are ignored, because Docker chooses them")
-		}
-	}
 }

@@ -133,10 +133,3 @@ func (s *stage) expand(i dockersyntax.Instruction, word string) string {
 func (s *stage) expandCommand(line string) string {
 	return s.expand(dockersyntax.Instruction{}, strings.NewReplacer(`"`, "", "'", "").Replace(line))
 }
-
-// startsS6 reports whether the entry point is that of s6-overlay.
-func (s *stage) startsS6() bool {
-	isS6Base := strings.Contains(s.base, "linuxserver/") || strings.Contains(s.base, "s6-overlay")
-	inheritsS6 := s.entrypoint.line == 0 && isS6Base
-	return s.entrypoint.text == "/init" || inheritsS6
-}

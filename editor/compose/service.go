@@ -41,6 +41,7 @@ func (c *conversion) convertService(s *service) {
 	s.setNonEmpty(image.KeyVolumes, formatList(s.volumes))
 	s.setNonEmpty(image.KeyHostname, s.Hostname)
 	s.setNonEmpty(image.KeyAliases, formatList(c.networkAliases(s)))
+	c.convertIsolation(s)
 	c.convertHealth(s)
 	c.convertLifecycle(s)
 	c.convertFailureAction(s)
@@ -67,6 +68,9 @@ var composeKeys = map[string]string{
 	image.KeyHealth:     "healthcheck",
 	image.KeyStopSignal: "stop_signal",
 	image.KeyAliases:    "networks",
+	image.KeyCapDrop: "cap_drop",
+	"network": "networks",
+	"post-start": "post_start",
 }
 
 // refuseInvalid refuses the values that no recipe may have, because roboconf check could not name a line of the project
