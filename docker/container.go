@@ -21,11 +21,11 @@ import (
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
-	"github.com/roboconf/workbench/runtime/agentd/pid1"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secretenv"
 	"github.com/roboconf/workbench/internal/sys/openfiles"
 	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/agentd/pid1"
 	"github.com/roboconf/workbench/runtime/plugin/program"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -592,11 +592,6 @@ func (h *Handler) startMachine(
 		}
 	}
 
-	guests, err := machine.runningGuests(ctx, cfg)
-	if err != nil {
-		return err
-	}
-
 	restored := false
 	if machine.State.Status == container.StateCreated {
 		if err := h.joinOtherNetworks(ctx, machine, cfg); err != nil {
@@ -625,7 +620,7 @@ func (h *Handler) startMachine(
 		err = errors.Join(err, e.RemoveVolume(ctx, writtenVolume.volumeName(machine.key)))
 	}
 
-	return errors.Join(err, h.reattachGuests(ctx, machine, guests))
+	return errors.Join(err, h.reattachGuests(ctx, machine, cfg))
 }
 
 // writeUserData writes the user data into the file that a container mounts. If it mounts none, it returns the file that

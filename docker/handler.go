@@ -69,6 +69,7 @@ type Handler struct {
 	// restoreMu is held while written files are compared with the files in shared volumes, and copied there.
 	restoreMu    sync.Mutex
 	writtenLocks sync.Map // see lockWritten
+	guestSpecs   sync.Map // see reattachGuest
 	// networkMu is held while a network or the link is created.
 	networkMu sync.Mutex
 

@@ -24,33 +24,30 @@ const labelNamespace = "rbc.namespace"
 // ownerTimeout is how long one attempt to create a guest waits for the owner.
 const ownerTimeout = 10 * time.Second
 
-// namespaceMembers returns the running containers of an application that have a value of labelNamespace.
-func (e *Engine) namespaceMembers(
-	ctx context.Context, k target.Key, namespace string,
-) (members map[target.Key]container.Summary, err error) {
-	filters := client.Filters{}.Add("label", target.LabelDomain+"="+k.Domain, labelNamespace+"="+namespace)
+// runningMachines returns the running containers of the application that k belongs to.
+func (e *Engine) runningMachines(ctx context.Context, k target.Key) (map[target.Key]container.Summary, error) {
+	filters := client.Filters{}.Add("label", target.LabelDomain+"="+k.Domain)
 	list, err := e.api.ContainerList(ctx, client.ContainerListOptions{Filters: filters})
 
-	members = map[target.Key]container.Summary{}
+	machines := map[target.Key]container.Summary{}
 	for _, c := range list.Items {
-		key, ours := machineKeyOf(c.Labels, c.Names...)
-		if ours && key.Domain == k.Domain && key.App == k.App && c.Labels[labelNamespace] == namespace {
-			members[key] = c
+		if key, ours := machineKeyOf(c.Labels, c.Names...); ours && key.Domain == k.Domain && key.App == k.App {
+			machines[key] = c
 		}
 	}
 
-	return members, err
+	return machines, err
 }
 
-// awaitNamespaceOwner returns the id of the container whose namespace the machine k must share. An owner with earlier
-// settings does not count, because it is about to be replaced.
+// awaitNamespaceOwner returns the id of the container whose namespace the machine k must share. A plan may replace that
+// container afterwards; see reattachGuests.
 func (e *Engine) awaitNamespaceOwner(ctx context.Context, k target.Key, cfg machineSettings) (id string, err error) {
 	limited, cancel := context.WithTimeout(ctx, ownerTimeout)
 	defer cancel()
 
 	retry.Until(limited, func() bool {
 		var members map[target.Key]container.Summary
-		members, err = e.namespaceMembers(ctx, k, cfg.namespace)
+		members, err = e.runningMachines(ctx, k)
 		for key, c := range members {
 			if key.Scope == cfg.networkMode.Owner {
 				id = c.ID
@@ -74,39 +71,57 @@ func (e *Engine) awaitNamespaceOwner(ctx context.Context, k target.Key, cfg mach
 	}
 }
 
-// reattachGuests deals with the guests that have stayed in the previous namespace of an owner which has just started.
-// It restarts those of the same container, and stops the others, so that Advance gives them a new container.
-func (h *Handler) reattachGuests(ctx context.Context, owner machineContainer, guests []container.Summary) (err error) {
-	for _, guest := range guests {
-		var failure error
-		h.beforeChange("restart a container that shares its network")
+// reattachGuests moves the guests that have stayed in the previous namespace of an owner which has just started. It
+// leaves alone those with earlier settings, because the plan is about to replace them.
+func (h *Handler) reattachGuests(ctx context.Context, owner machineContainer, cfg machineSettings) error {
+	if cfg.namespace == "" || cfg.networkMode.Kind == image.ServiceNetwork {
+		return nil
+	}
 
-		if container.NetworkMode(guest.HostConfig.NetworkMode).ConnectedContainer() == owner.ID {
-			_, failure = owner.engine.api.ContainerRestart(ctx, guest.ID, client.ContainerRestartOptions{})
-		} else {
-			_, failure = owner.engine.api.ContainerStop(ctx, guest.ID, client.ContainerStopOptions{})
+	machines, err := owner.engine.runningMachines(ctx, owner.key)
+	for key, c := range machines {
+		isGuest := container.NetworkMode(c.HostConfig.NetworkMode).IsContainer() && c.ID != owner.ID
+		if isGuest && c.Labels[labelNamespace] == cfg.namespace {
+			err = errors.Join(err, h.reattachGuest(ctx, owner, key))
 		}
-
-		err = errors.Join(err, ignoreNotFound(failure))
 	}
 
 	return err
 }
 
-// runningGuests returns the containers that share the namespace of the machine, or of its previous container.
-func (c machineContainer) runningGuests(ctx context.Context, cfg machineSettings) (guests []container.Summary, err error) {
-	if cfg.namespace == "" || cfg.networkMode.Kind == image.ServiceNetwork {
-		return nil, nil
+// reattachGuest restarts a guest of the owner's container, or replaces a guest of its previous container. If this process
+// has not created the guest, it only stops it, and Advance replaces it later.
+func (h *Handler) reattachGuest(ctx context.Context, owner machineContainer, k target.Key) error {
+	e := owner.engine
+	guest, err := e.inspectMachine(ctx, k)
+	if err != nil {
+		return ignoreNotFound(err)
 	}
 
-	members, err := c.engine.namespaceMembers(ctx, c.key, cfg.namespace)
-	for _, member := range members {
-		if container.NetworkMode(member.HostConfig.NetworkMode).IsContainer() && member.ID != c.ID {
-			guests = append(guests, member)
+	h.beforeChange("move a container that shares its network")
+
+	if guest.HostConfig.NetworkMode.ConnectedContainer() == owner.ID {
+		if owner.State.Status == container.StateCreated { // The guest has just joined the new namespace.
+			return nil
 		}
+
+		_, err = e.api.ContainerRestart(ctx, guest.ID, client.ContainerRestartOptions{})
+		return ignoreNotFound(err)
 	}
 
-	return guests, err
+	if _, err := e.api.ContainerStop(ctx, guest.ID, client.ContainerStopOptions{}); err != nil {
+		return ignoreNotFound(err)
+	}
+
+	stored, _ := h.guestSpecs.LoadAndDelete(k)
+	spec, isKnown := stored.(target.Spec)
+	if !isKnown {
+		return nil
+	}
+
+	cfg, _ := h.parseSettings(spec.Properties) // They were validated at creation.
+
+	return h.recreateGuest(ctx, spec, cfg)
 }
 
 // hasLostOwner reports whether the container shares the namespace of a container that no longer exists.

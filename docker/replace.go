@@ -55,7 +55,9 @@ func (h *Handler) KeepData(k target.Key) error {
 }
 
 // forgetReplacement undoes the mark of KeepData, for a machine whose next container has the same generation.
-func (h *Handler) forgetReplacement(k target.Key) error { return os.Remove(h.keptFile(k, replacedSuffix)) }
+func (h *Handler) forgetReplacement(k target.Key) error {
+	return os.Remove(h.keptFile(k, replacedSuffix))
+}
 
 // recordKeptPath writes the path of a machine next to its kept files. It must be called before data wait for a machine,
 // so that a backup finds them.

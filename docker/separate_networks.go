@@ -171,6 +171,7 @@ func networkOptions(deployment string, d image.NetworkDefinition) client.Network
 func (h *Handler) prepareNetworks(ctx context.Context, e *Engine, spec target.Spec, cfg *machineSettings) (err error) {
 	switch {
 	case cfg.networkMode.Kind == image.ServiceNetwork:
+		h.guestSpecs.Store(spec.Key, spec)
 		cfg.namespaceOwner, err = e.awaitNamespaceOwner(ctx, spec.Key, *cfg)
 	case cfg.networkMode.Kind != image.OwnNetworks:
 		cfg.namespaceOwner = cfg.networkMode.Owner
