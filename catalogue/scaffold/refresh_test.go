@@ -262,14 +262,14 @@ func TestRefreshChangesNothingOnAnError(t *testing.T) {
 func TestRefreshWarnsOnce(t *testing.T) {
 	p := initProject(t, files{"compose.yaml": shopCompose}, InitOptions{})
 
-	p.replace("compose.yaml", "image: nginx", "image: nginx\n    cap_drop: [ALL]")
-	p.wantIn(p.refresh(forLab).Warnings, "compose.yaml:4: web: cap_drop: left out")
+	p.replace("compose.yaml", "image: nginx", "image: nginx\n    userns_mode: host")
+	p.wantIn(p.refresh(forLab).Warnings, "compose.yaml:4: web: userns_mode: left out")
 	p.wantQuiet(forLab)
 
-	p.write(files{"compose.yaml": "services:\n  web: {image: nginx, cap_drop: [ALL]}\n"})
+	p.write(files{"compose.yaml": "services:\n  web: {image: nginx, userns_mode: host}\n"})
 	warnings := p.refresh(forLab).Warnings
 	p.wantIn(warnings, "the service db is no longer", "the volume rows")
-	p.wantNotIn(warnings, "cap_drop")
+	p.wantNotIn(warnings, "userns_mode")
 	p.wantQuiet(forLab)
 }
 

@@ -68,9 +68,9 @@ var composeKeys = map[string]string{
 	image.KeyHealth:     "healthcheck",
 	image.KeyStopSignal: "stop_signal",
 	image.KeyAliases:    "networks",
-	image.KeyCapDrop: "cap_drop",
-	"network": "networks",
-	"post-start": "post_start",
+	image.KeyCapDrop:    "cap_drop",
+	"network":           "networks",
+	"post-start":        "post_start",
 }
 
 // refuseInvalid refuses the values that no recipe may have, because roboconf check could not name a line of the project

@@ -253,10 +253,10 @@ func TestTheVariablesOfAnInclude(t *testing.T) {
 func TestFindingsAreAtTheirLines(t *testing.T) {
 	app, err := project(t, map[string]string{
 		".env.prod.example": "",
-		"Dockerfile":        "FROM x\nENTRYPOINT [\"/init\"]\n",
+		"Dockerfile":        "FROM x\n",
 		"compose.yaml": `
 x-common: &common
-  cap_drop: [ALL]
+  userns_mode: host
 services:
   web:
     <<: *common
@@ -283,19 +283,17 @@ secrets: {key: {external: true}}
 		t.Fatal(err)
 	}
 
-	for want := range strings.Lines(`3: cap_drop: left out
-7: build: it starts with s6-overlay
+	for want := range strings.Lines(`3: userns_mode: left out
 8: env_file: .env.prod is missing; create it from the sample: cp .env.prod.example .env.prod
 9: network_mode: left out
 10: mem_limit: the model stores the current value
 11: : NEEDED is required
 11: : without a value, and so empty: EMPTY;
+12: volumes: through the socket of the engine
 14: volumes: /var/run/docker.sock is outside of the project
 16: build: nowhere/Dockerfile is missing
 17: pid: service:web is left out
 19: secrets: key is left out
-20: networks: back, default become one network
-20: networks.back: internal is left out
 22: volumes.data: the external volume data is used`) {
 		want = "compose.yaml:" + strings.TrimSpace(want)
 		if !strings.Contains(report(app), want) {

@@ -2,6 +2,12 @@ package diag
 
 // frenchPhrases holds the phrases in French, by their English text.
 var frenchPhrases = map[string]string{
+	// Isolation.
+	"%s is not ALL or a capability, such as NET_RAW":  "%s n'est ni ALL ni une capacité, comme NET_RAW",
+	"write none, service:COMPONENT or container:NAME": "écrivez none, service:COMPOSANT ou container:NOM",
+	"write settings such as internal, subnet=10.5.0.0/24, address=10.5.0.2; an address needs its subnet": "écrivez " +
+		"des réglages comme internal, subnet=10.5.0.0/24, address=10.5.0.2 ; une adresse exige son sous-réseau",
+
 	// Packages.
 	"write small letters, digits and -, with a letter first": "écrivez des minuscules, des chiffres et -, " +
 		"en commençant par une lettre",

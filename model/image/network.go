@@ -1,9 +1,9 @@
 package image
 
 import (
-	"maps"
-	"fmt"
 	"cmp"
+	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"

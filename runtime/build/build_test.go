@@ -212,11 +212,6 @@ func TestAMistakeHasItsLine(t *testing.T) {
 
 func TestFailuresAreSaidInWords(t *testing.T) {
 	f := newFixture(t, texts{"web": "build = ."}, nil)
-	f.engine.config.Entrypoint = []string{"/init"}
-	if _, err := Run(t.Context(), f.engine, f.Request); err == nil || !strings.Contains(err.Error(), "s6-overlay") {
-		t.Errorf("s6: %v", err)
-	}
-
 	f.engine.during = func(context.Context) error { return &docker.BuildError{Line: 2, Reason: "it failed"} }
 
 	if _, err := Run(t.Context(), f.engine, f.Request); err == nil ||

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/services"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"

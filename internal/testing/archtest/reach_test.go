@@ -40,7 +40,8 @@ const (
 		github.com/Masterminds/semver/v3 github.com/pelletier/go-toml/v2 golang.org/x/mod `
 	engine = dockerfiles + `
 		model/image model/properties model/near model/syntax model/tint runtime/agentd/pid1 runtime/patch/...
-		runtime/agentd/dbscan runtime/agentd/brokerlink docker/transfer github.com/klauspost/compress
+		runtime/agentd/dbscan runtime/agentd/brokerlink runtime/target/userdata internal/secret
+		docker/transfer github.com/klauspost/compress
 		github.com/moby/... github.com/containerd/errdefs github.com/distribution/reference
 		github.com/docker/go-connections github.com/docker/go-units github.com/felixge/httpsnoop
 		github.com/go-logr/... github.com/opencontainers/... go.opentelemetry.io/... `
@@ -50,7 +51,7 @@ const (
 		internal/sys/disk internal/sys/freeport internal/sys/linuxbin internal/secretenv internal/execwire
 		internal/sys/online internal/retry internal/sys/procstat internal/sshargs internal/codec/tarfile
 		internal/sys/noprompt internal/sys/procmark internal/shellword internal/codec/wal internal/codec/jsonfile
-		internal/sys/openfiles `
+		internal/sys/openfiles internal/sys/cgroup internal/sys/confine `
 	sourceParts = `
 		runtime/sources internal/gitfiles internal/parallel internal/trust internal/codec/jsoncodec runtime/lifecycle
 		runtime/message `
@@ -153,7 +154,7 @@ var mayReach = []importRule{
 		course internal/testing/english internal/testing/testenv
 		samples catalogue editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"docker", "it creates containers; the caller decides what runs in them", values + engine + `
-		runtime/bus runtime/target runtime/target/userdata docker/hostimage docker/hostport docker/aptconfig docker/dockerfile
+		runtime/bus runtime/target docker/hostimage docker/hostport docker/aptconfig docker/dockerfile
 		model/diag internal/i18n
 		internal/config/targetkeys runtime/plugin/program`},
 	{"docker/aptconfig", leaf, ""},
@@ -257,6 +258,8 @@ var mayReach = []importRule{
 	{"internal/sys/noprompt", leaf, ""},
 	{"internal/sys/openfiles", leaf, ""},
 	{"internal/sys/procmark", leaf, ""},
+	{"internal/sys/cgroup", leaf, ""},
+	{"internal/sys/confine", leaf, ""},
 	{"internal/sys/procstat", leaf, ""},
 	{"internal/config/profiletext", "checks and the simulator share it", "model/source model/diag model/textfile"},
 	{"internal/proxy", "it forwards bytes of any protocol", ""},
@@ -351,7 +354,8 @@ var mayReach = []importRule{
 	{"runtime/agentd/journal", "the journal knows the agent's state machine, but no brokers or recipes", values + `
 		runtime/fsm runtime/agent`},
 	{"runtime/agentd/session", "it runs commands like the services of the agent", values + probing + `
-		runtime/patch runtime/fsm runtime/agent runtime/plugin runtime/plugin/... runtime/agentd/redis`},
+		runtime/patch runtime/fsm runtime/agent runtime/plugin runtime/plugin/... runtime/agentd/redis
+		runtime/agentd/pid1`},
 	{"runtime/agentd/redis", leaf, ""},
 	{"runtime/agentd/launch", "it starts the agent's program and stays as small as that", values + probing + `
 		runtime/agentd runtime/fsm runtime/agent runtime/eventloop runtime/bus runtime/bus/amqp

@@ -19,7 +19,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/agentd/brokerlink"
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/secretenv"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
@@ -27,6 +26,7 @@ import (
 	"github.com/roboconf/workbench/internal/sys/procmark"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/agentd"
+	"github.com/roboconf/workbench/runtime/agentd/brokerlink"
 	"github.com/roboconf/workbench/runtime/agentd/dbscan"
 	"github.com/roboconf/workbench/runtime/agentd/pid1"
 	"github.com/roboconf/workbench/runtime/agentd/session"

@@ -14,9 +14,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/roboconf/workbench/internal/sys/confine"
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sys/confine"
 	"github.com/roboconf/workbench/runtime/plugin/process"
 	"github.com/roboconf/workbench/runtime/plugin/service"
 )
@@ -58,8 +58,8 @@ func (h *helper) runCommand(
 
 	if a := instance.Account; a != nil && os.Getuid() == 0 {
 		cmd.SysProcAttr.Credential = &syscall.Credential{
-Uid: a.UID, Gid: a.GID, Groups: a.Groups, NoSetGroups: !confine.CanSetGroups(),
-}
+			Uid: a.UID, Gid: a.GID, Groups: a.Groups, NoSetGroups: !confine.CanSetGroups(),
+		}
 		for _, f := range theirs {
 			_ = f.Chown(int(a.UID), -1) // only needed to open /dev/stdout
 		}

@@ -12,11 +12,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"

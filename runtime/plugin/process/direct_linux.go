@@ -12,9 +12,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/roboconf/workbench/internal/sys/confine"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/boot"
+	"github.com/roboconf/workbench/internal/sys/confine"
 	"github.com/roboconf/workbench/internal/sys/procmark"
 )
 
@@ -32,8 +32,8 @@ func (d Direct) newCommand(ctx context.Context) *exec.Cmd {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: d.Terminal}
 	if os.Getuid() == 0 {
 		cmd.SysProcAttr.Credential = &syscall.Credential{
-Uid: d.UID, Gid: d.GID, Groups: d.Groups, NoSetGroups: !confine.CanSetGroups(),
-}
+			Uid: d.UID, Gid: d.GID, Groups: d.Groups, NoSetGroups: !confine.CanSetGroups(),
+		}
 	}
 
 	return cmd

@@ -5,14 +5,14 @@
 package program
 
 import (
-	"strings"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/sys/confine"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sys/confine"
 )
 
 // LabVariable names the variable that is true on the machines of a lab, unless the model sets it.

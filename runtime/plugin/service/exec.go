@@ -22,9 +22,9 @@ type ExecContext struct {
 	Args          []string         // the arguments of the service
 	Env           []string         `json:"-"` // not in JSON, because it need not be UTF-8
 	Account       *program.Account // nil for the account of the agent
-	Restrictions confine.Restrictions
-	Recipe        string           // the folder of the recipe
-	Setup, Client string           // the values of the keys exec.setup and exec.client
+	Restrictions  confine.Restrictions
+	Recipe        string // the folder of the recipe
+	Setup, Client string // the values of the keys exec.setup and exec.client
 
 	// Files and Localhost are those of an image, see program.Program. A one-off container needs its own.
 	Files     []program.File

@@ -1,12 +1,12 @@
 package service
 
 import (
-	"sync/atomic"
 	"cmp"
 	"errors"
 	"log/slog"
 	"os"
 	"reflect"
+	"sync/atomic"
 
 	"github.com/roboconf/workbench/internal/sys/procmark"
 	"github.com/roboconf/workbench/runtime/agent"

@@ -12,10 +12,10 @@ const pipeFile = "output.pipe"
 
 // pump copies what a program writes to a pipe or a terminal into the output file of its service.
 type pump struct {
-	from, to *os.File
+	from, to     *os.File
 	containerLog *os.File // gets a copy of the output, or is nil
-	done     chan struct{}
-	closed   atomic.Bool
+	done         chan struct{}
+	closed       atomic.Bool
 
 	mu     sync.Mutex // keeps the order of the output
 	buffer []byte

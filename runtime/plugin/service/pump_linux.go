@@ -1,10 +1,10 @@
 package service
 
 import (
-	"slices"
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"github.com/roboconf/workbench/runtime/plugin/process"

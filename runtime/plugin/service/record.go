@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/sys/cgroup"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sys/cgroup"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"

@@ -5,12 +5,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/agentd/pid1"
-	"github.com/roboconf/workbench/internal/sys/cgroup"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/retry"
+	"github.com/roboconf/workbench/internal/sys/cgroup"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
+	"github.com/roboconf/workbench/runtime/agentd/pid1"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/process"
@@ -381,6 +381,7 @@ func (svc *service) exitResult() plugin.Result {
 
 	if limit := pid1.ReachedLimit(svc.limitEvents); limit != "" && r.ExitCode > 0 {
 		r = r.Because(i18n.Textf("%s; %s", r.Reason(), limit))
+		r.Cause.Output = "" // Summaries would show it in place of the limit.
 	}
 
 	return spec.locateFailure(r)

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin/process"
 	"github.com/roboconf/workbench/runtime/plugin/settings"
