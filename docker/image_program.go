@@ -12,6 +12,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/agentd/pid1"
@@ -60,8 +61,12 @@ func (s machineSettings) adaptToProgram(o *client.ContainerCreateOptions) {
 	}
 
 	if p.Health != nil {
+		// An earlier agent refuses a session that it does not know. With a new flag, it would start a second agent.
+		helper := execwire.Request{Mode: execwire.Health, Path: "/"}.Command()
+		helper[0] = s.agentPathInMachine()
+
 		c.Healthcheck = &container.HealthConfig{
-			Test:        slices.Concat([]string{"CMD"}, c.Entrypoint, []string{pid1.HealthFlag}),
+			Test:        append([]string{"CMD"}, helper...),
 			Interval:    engineHealthInterval,
 			StartPeriod: p.Health.StartPeriod + dependenciesWait,
 		}

@@ -37,6 +37,9 @@ const (
 	Connect   Mode = "connect"   // connects to the TCP port in the argument; 0 means Info.Port
 	Multiplex Mode = "multiplex" // serves the sessions of a Mux
 	Flush     Mode = "flush"     // makes servers save their data; the arguments are instances
+	// Health has no frames. The helper exits with 0 if the service of its container is ready. It is the health check that
+	// an engine runs, so that the real check runs only once.
+	Health Mode = "health"
 )
 
 // Request asks for a session with an instance.

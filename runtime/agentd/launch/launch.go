@@ -77,6 +77,10 @@ func (p *Program) Run(ctx context.Context) int {
 	}
 
 	if q, found := execwire.ParseRequest(p.Args); found {
+		if q.Mode == execwire.Health {
+			return healthExitCode()
+		}
+
 		if q.Mode == execwire.OneOff && pid1.Wanted() {
 			return pid1.RunOnce()
 		}
@@ -94,13 +98,6 @@ func (p *Program) Run(ctx context.Context) int {
 
 	if addresses := os.Getenv(brokerlink.RelayVariable); addresses != "" {
 		return p.relayBroker(ctx, addresses)
-	}
-
-	if slices.Contains(p.Args, pid1.HealthFlag) {
-		if pid1.IsReady() {
-			return Fine
-		}
-		return Failed
 	}
 
 	if pid1.Wanted() {
@@ -585,4 +582,12 @@ func (r *resolvedSettings) brokerOpener(log *slog.Logger) func(string, map[strin
 
 		return newOpener(next, log), nil
 	}
+}
+
+// healthExitCode returns the exit code of the mode execwire.Health.
+func healthExitCode() int {
+	if pid1.IsReady() {
+		return Fine
+	}
+	return Failed
 }

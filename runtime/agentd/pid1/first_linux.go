@@ -66,7 +66,7 @@ func startKeeper() (f first, err error) {
 
 	f.signals = pipe[1]
 	if f.requests, err = listenForIdentities(); err != nil {
-		return f, err
+		f.requests = -1 // Few programs need it, and Assume reports ErrNotFirst for them.
 	}
 
 	self, err := os.Executable()

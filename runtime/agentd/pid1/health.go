@@ -2,10 +2,6 @@ package pid1
 
 import "os"
 
-// HealthFlag makes the program exit with 0 if the agent of its container has found the service ready. It is the health
-// check that the engine runs, so that the real check runs only once.
-const HealthFlag = "--service-health"
-
 // readyFile exists while the service is ready. Its folder is emptied when the container restarts.
 const readyFile = "/dev/roboconf-ready"
 

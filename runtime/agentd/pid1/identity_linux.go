@@ -34,6 +34,10 @@ func Assume(id Identity, streams ...*os.File) error {
 	}
 	defer conn.Close()
 
+	if !isServedByProcessOne(conn) {
+		return ErrNotFirst
+	}
+
 	var descriptors []int
 	for _, stream := range streams {
 		descriptors = append(descriptors, int(stream.Fd()))
@@ -63,6 +67,22 @@ func Assume(id Identity, streams ...*os.File) error {
 	}
 
 	return err
+}
+
+// isServedByProcessOne reports whether process 1 of this container is at the other end of conn. Containers that mount
+// /dev of their host share the socket, and an identity holds secrets.
+func isServedByProcessOne(conn *net.UnixConn) (isFirst bool) {
+	raw, err := conn.SyscallConn()
+	if err != nil {
+		return false
+	}
+
+	_ = raw.Control(func(fd uintptr) { // After an error, the result stays false.
+		peer, err := syscall.GetsockoptUcred(int(fd), syscall.SOL_SOCKET, syscall.SO_PEERCRED)
+		isFirst = err == nil && peer.Pid == 1
+	})
+
+	return isFirst
 }
 
 // listenForIdentities opens the socket of process 1. Only root can connect to it.
