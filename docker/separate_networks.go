@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 
@@ -15,6 +16,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/plugin/program"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -27,7 +29,7 @@ const roleSeparateNetwork = "separate-network"
 // attachment is the place of a container in one network of the engine.
 type attachment struct {
 	network  string
-	subnet   netip.Prefix // the IPv4 subnet, if the network has one
+	ipv4     network.IPAMConfig // zero if the network has no IPv4 subnet
 	settings *network.EndpointSettings
 }
 
@@ -82,7 +84,7 @@ func (h *Handler) planAttachments(
 
 		settings := endpointSettings(slices.Concat([]string{hostName}, cfg.aliases, n.Aliases), address)
 		setFixedAddresses(settings, n.Addresses)
-		list = append(list, attachment{name, ipv4Subnet(found), settings})
+		list = append(list, attachment{name, ipv4Config(found), settings})
 	}
 
 	return list, nil
@@ -107,14 +109,14 @@ func setFixedAddresses(settings *network.EndpointSettings, addresses []netip.Add
 	}
 }
 
-func ipv4Subnet(n network.Network) netip.Prefix {
+func ipv4Config(n network.Network) network.IPAMConfig {
 	for _, c := range n.IPAM.Config {
 		if c.Subnet.Addr().Is4() {
-			return c.Subnet
+			return c
 		}
 	}
 
-	return netip.Prefix{}
+	return network.IPAMConfig{}
 }
 
 // ensureNetwork returns a network of the engine, and creates it if it is missing and not external.
@@ -177,11 +179,34 @@ func (h *Handler) prepareNetworks(ctx context.Context, e *Engine, spec target.Sp
 		cfg.namespaceOwner = cfg.networkMode.Owner
 	case cfg.hasOwnNetworks():
 		cfg.attachments, err = h.planAttachments(ctx, e, spec.Key, networkAlias(cfg.asLabelled(spec).Key), *cfg)
+		if err == nil {
+			err = cfg.trustOwnGateway(ctx, e, spec.Key.Domain)
+		}
 	case cfg.runsImage() || h.lasting:
 		cfg.address, err = h.fixedAddress(ctx, e, cfg.network, h.keptFile(spec.Key, addressSuffix))
 	}
 
 	return err
+}
+
+// trustOwnGateway makes a machine that trusts the gateway of its deployment trust that of its first network instead,
+// because the proxy of one server calls from there.
+func (s *machineSettings) trustOwnGateway(ctx context.Context, e *Engine, deployment string) error {
+	trusted := s.env[program.TrustedProxiesVariable]
+	if trusted == "" {
+		return nil
+	}
+
+	shared, err := e.Network(ctx, deployment)
+	if err != nil || trusted != shared.Gateway.String() {
+		return err
+	}
+
+	own := s.attachments[0].ipv4
+	s.env = maps.Clone(s.env)
+	s.env[program.TrustedProxiesVariable] = cmp.Or(own.Gateway, own.Subnet.Masked().Addr().Next()).String()
+
+	return nil
 }
 
 // applyNetworks changes the request for a machine that has networks of its own or a network mode. Older engines accept
@@ -201,7 +226,7 @@ func (s machineSettings) applyNetworks(o *client.ContainerCreateOptions, deploym
 
 	case len(s.attachments) > 0:
 		first := s.attachments[0]
-		subnet = first.subnet
+		subnet = first.ipv4.Subnet
 		o.HostConfig.NetworkMode = container.NetworkMode(first.network)
 		o.NetworkingConfig = &network.NetworkingConfig{
 			EndpointsConfig: map[string]*network.EndpointSettings{first.network: first.settings},

@@ -183,7 +183,7 @@ func (s Settings) Confine(properties map[string]string, gateway netip.Addr) {
 	set := func(name, value string) {
 		properties[platform.VariablePrefix+name] = cmp.Or(properties[platform.VariablePrefix+name], value)
 	}
-	set("ROBOCONF_TRUSTED_PROXIES", gateway.String())
+	set(program.TrustedProxiesVariable, gateway.String())
 
 	// Gunicorn and uvicorn read this variable. Without https as its scheme, Django refuses the Origin of every form.
 	if !hasPublicPort {

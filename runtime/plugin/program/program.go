@@ -89,6 +89,9 @@ type Hook struct {
 // is not base64, so such an agent refuses the program.
 const strictPrefix = "2-"
 
+// TrustedProxiesVariable names the variable with the address from which the proxy of one server calls a machine.
+const TrustedProxiesVariable = "ROBOCONF_TRUSTED_PROXIES"
+
 // OutputVariable names the variable of a machine whose agent copies the output of the program to its own standard
 // output, which is the log of the container.
 const OutputVariable = "ROBOCONF_COPY_OUTPUT"
