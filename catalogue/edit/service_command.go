@@ -107,7 +107,7 @@ func (d *Draft) findBuiltComponent(script string) (found *model.Component) {
 
 // sharedKey matches the keys that all processes of an image have in common.
 var sharedKey = regexp.MustCompile(
-	`^(build|env|file|watch)|^(image|platform|user|workdir|volumes|variable-files|localhost|start-after)$`)
+	`^(build|env|file|watch|network)|^(image|platform|user|workdir|volumes|variable-files|localhost|start-after|cap-drop)$`)
 
 // declareLike declares a service that has the same image, variables and connections as the component like, but runs its
 // own command.
@@ -139,6 +139,8 @@ func (ed *serviceEditor) declareLike(component string, like *model.Component, o 
 	others := slices.DeleteFunc(slices.Collect(maps.Keys(spec.Values)), sharedKey.MatchString)
 	ed.setText(file, withoutKeys(ed.text(spec.File), append(others, image.KeyEnv+"PORT")...))
 
+	ed.dropNetworkIdentity(file, spec)
+
 	ed.setKey(file, image.KeyCommand, throughShell(o.Command))
 	ed.setKey(file, image.KeyHealth, image.NoHealth)
 
@@ -151,6 +153,22 @@ func (ed *serviceEditor) declareLike(component string, like *model.Component, o 
 	ed.setKey(file, image.KeyRestart, image.RestartAlways)
 	ed.note("it has the image, the variables and the connections of %s", like.Name)
 	ed.createStarterScript(path.Join(ed.projectDir(), spec.Values[image.KeyBuild]), o.Command, o.role())
+}
+
+// dropNetworkIdentity removes from a copy of a recipe the aliases and addresses, which belong to the original.
+func (ed *serviceEditor) dropNetworkIdentity(file string, original *image.Spec) {
+	isIdentity := func(item string) bool {
+		return strings.HasPrefix(item, "alias=") || strings.HasPrefix(item, "address=")
+	}
+
+	for _, name := range original.List(image.KeyNetworks) {
+		key := image.KeyNetwork + name
+		if items := slices.DeleteFunc(original.List(key), isIdentity); len(items) > 0 {
+			ed.setKey(file, key, strings.Join(items, ", "))
+		} else {
+			ed.setText(file, withoutKeys(ed.text(file), key))
+		}
+	}
 }
 
 // throughShell returns the value of image.KeyCommand for a command line. A shell runs it if it has any shell syntax.

@@ -187,6 +187,8 @@ func (ed *serviceEditor) connectWithAddress(from, to *services.Service) {
 		return
 	}
 
+	ed.checkSharedNetwork(from, to)
+
 	variable, value := ed.addressOf(from, to)
 	// the app package turns upper-case imports into environment variables
 	if ed.runsProcfile(from.Component) && ed.packageOf(to.Component) == nil {
@@ -206,6 +208,18 @@ func (ed *serviceEditor) connectWithAddress(from, to *services.Service) {
 			Remedy: i18n.Textf("Let %s use it too", from.Name),
 			Fix:    func(_ context.Context, d *Draft) error { return d.admitConsumer(to, from.Component) },
 		})
+	}
+}
+
+// checkSharedNetwork warns if the service from is an image that cannot reach the service to. It leaves the networks as
+// they are, because the user may want to keep the two apart.
+func (ed *serviceEditor) checkSharedNetwork(from, to *services.Service) {
+	caller := ed.Model().Images[from.Component]
+	called := ed.Model().Images[to.Component]
+
+	if caller != nil && !caller.MayReach(called) {
+		ed.caution("%s cannot reach %s until they share a network; add %s to the key networks in %s",
+			from.Name, to.Name, called.NetworkNames()[0], caller.File)
 	}
 }
 

@@ -358,3 +358,18 @@ func TestAnImageOfRedisKeepsItsWrites(t *testing.T) {
 		p.has("graph/Store/recipe.properties", want)
 	}
 }
+
+func TestEditsRespectSeparateNetworks(t *testing.T) {
+	const web, worker = "graph/Web/recipe.properties", "graph/Worker/recipe.properties"
+	p := newProject(t)
+	p.change(own(Own{Name: "api", Image: "api", Port: 3000}))
+	p.change(own(Own{Name: "web", Image: "web", Port: 80}))
+	p.write("Dockerfile", "FROM busybox\n", web, "build = .\ncap-drop = ALL\nnetworks = front, back\n"+
+		"network.front = alias=www\nnetwork.back = internal, alias=shop\n")
+
+	p.change(own(Own{Name: "worker", Command: "work"}))
+	p.has(worker, "networks = front, back", "network.back = internal\n", "cap-drop = ALL", "!alias=")
+
+	p.contains(p.change(connects("worker", "api")), "add default to the key networks in "+worker)
+	p.contains(p.change(connects("worker", "web")), "!networks")
+}

@@ -101,10 +101,8 @@ func (c *conversion) readDependencies(s *service) {
 // replicas changes no machine.
 func (c *conversion) networkAliases(s *service) (names []string) {
 	names = []string{s.Name, s.ContainerName}
-	for _, network := range sortedKeys(s.Networks) {
-		if n := s.Networks[network]; n != nil && !c.keepsNetworks() {
-			names = append(names, n.Aliases...)
-		}
+	if !c.keepsNetworks() {
+		names = append(names, aliasesInNetworks(s)...)
 	}
 
 	for _, other := range c.services {

@@ -11,12 +11,32 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// usedNetworks returns the sorted networks of a service that has no network mode.
+// engineBridge stands for the default network of the engine. Its services reach none of the project's networks.
+const engineBridge = "docker0"
+
+// usedNetworks returns the sorted networks of a service, or nil if its network mode replaces them.
 func usedNetworks(s *service) []string {
-	if len(s.Networks) == 0 {
+	switch {
+	case s.NetworkMode == "bridge" || s.NetworkMode == "default":
+		return []string{engineBridge}
+	case s.NetworkMode != "":
+		return nil
+	case len(s.Networks) == 0:
 		return []string{image.DefaultNetwork}
 	}
+
 	return sortedKeys(s.Networks)
+}
+
+// aliasesInNetworks returns the aliases that a service has in any of its networks.
+func aliasesInNetworks(s *service) (names []string) {
+	for _, network := range sortedKeys(s.Networks) {
+		if n := s.Networks[network]; n != nil {
+			names = append(names, n.Aliases...)
+		}
+	}
+
+	return names
 }
 
 // hasOnePlainNetwork reports whether all services are in the same network, and that network has no settings. It is then
@@ -24,9 +44,7 @@ func usedNetworks(s *service) []string {
 func (c *conversion) hasOnePlainNetwork() bool {
 	var used []string
 	for _, s := range c.services {
-		if s.NetworkMode == "" {
-			used = append(used, usedNetworks(s)...)
-		}
+		used = append(used, usedNetworks(s)...)
 	}
 
 	slices.Sort(used)
@@ -40,7 +58,8 @@ func (c *conversion) keepsNetworks() bool { return !c.source.EarlierModel && !c.
 
 // convertNetworks sets the recipe keys of a service from its Compose keys "networks" and "network_mode".
 func (c *conversion) convertNetworks(s *service) {
-	if s.NetworkMode != "" {
+	names := usedNetworks(s)
+	if names == nil {
 		c.convertNetworkMode(s)
 		return
 	}
@@ -48,7 +67,6 @@ func (c *conversion) convertNetworks(s *service) {
 		return
 	}
 
-	names := usedNetworks(s)
 	settings := map[string]string{}
 	for _, name := range names {
 		items := slices.Concat(c.networkDefinition(name).Items(), c.attachmentItems(s, name))
@@ -69,10 +87,6 @@ func (c *conversion) convertNetworks(s *service) {
 // convertNetworkMode sets the recipe key of a service from its Compose key "network_mode".
 func (c *conversion) convertNetworkMode(s *service) {
 	const key = "network_mode"
-
-	if s.NetworkMode == "bridge" || s.NetworkMode == "default" {
-		return
-	}
 
 	mode, err := image.ParseNetworkMode(s.NetworkMode)
 	switch {

@@ -71,7 +71,8 @@ func (c *conversion) upstreamsOf(s *service) (names []string) {
 	isMentioned := func(alias string) bool { return slices.Contains(hosts, strings.ToLower(alias)) }
 	for _, other := range c.services {
 		isImported := slices.ContainsFunc(s.imports, func(d dependency) bool { return d.service == other })
-		if other != s && !isImported && slices.ContainsFunc(c.networkAliases(other), isMentioned) {
+		aliases := append(c.networkAliases(other), aliasesInNetworks(other)...)
+		if other != s && !isImported && slices.ContainsFunc(aliases, isMentioned) {
 			names = append(names, other.Name)
 		}
 	}

@@ -244,6 +244,29 @@ func NetworksIn(properties map[string]string) ([]Network, error) {
 	return list, nil
 }
 
+// MayReach reports whether a recipe has a network in common with another one, or whether that depends on a network
+// mode. A nil recipe is no image, so its machine is in DefaultNetwork.
+func (s *Spec) MayReach(other *Spec) bool {
+	own := s.NetworkNames()
+	theirs := other.NetworkNames()
+
+	return own == nil || theirs == nil || slices.ContainsFunc(own, func(name string) bool {
+		return slices.Contains(theirs, name)
+	})
+}
+
+// NetworkNames returns the networks that a recipe joins, or nil if it has a network mode. s may be nil, see MayReach.
+func (s *Spec) NetworkNames() []string {
+	switch {
+	case s != nil && s.Values[KeyNetworkMode] != "":
+		return nil
+	case s == nil || s.Values[KeyNetworks] == "":
+		return []string{DefaultNetwork}
+	}
+
+	return s.List(KeyNetworks)
+}
+
 // ShareNetwork reports whether the machines with the given properties have a network in common.
 func ShareNetwork(a, b map[string]string) bool {
 	ofA, _ := NetworksIn(a) // the platform reports invalid properties
@@ -262,6 +285,16 @@ func HasExclusiveNetwork(properties map[string]string) bool {
 
 	return properties[NamespaceProperty] != "" || mode.Kind == ContainerNetwork ||
 		slices.ContainsFunc(networks, func(n Network) bool { return len(n.Addresses) > 0 })
+}
+
+// NetworkAliases returns the names that the recipe gives its container in single networks.
+func (s *Spec) NetworkAliases() (names []string) {
+	for _, name := range s.List(KeyNetworks) {
+		n, _ := ParseNetwork(name, s.List(KeyNetwork+name)) // The checker reports an invalid one.
+		names = append(names, n.Aliases...)
+	}
+
+	return names
 }
 
 // NetworkKind says whose network namespace a container has.

@@ -54,8 +54,9 @@ func (l *loader) traitsOf(c *model.Component, folder string, upstreams []string)
 		t.Image = spec.Values[image.KeyImage]
 		t.Hosts = namedHosts(spec, upstreams)
 		t.RoutedBy = routingProxy(spec)
-		t.Aliases = strings.ToLower(strings.Join(append(spec.List(image.KeyAliases), spec.List(image.KeyHostname)...),
-			" "))
+
+		names := slices.Concat(spec.List(image.KeyAliases), spec.NetworkAliases(), spec.List(image.KeyHostname))
+		t.Aliases = strings.ToLower(strings.Join(names, " "))
 
 		t.Volumes = slices.ContainsFunc(spec.List(image.KeyVolumes), func(item string) bool {
 			v, _ := image.ParseVolume(item) // A volume with variables counts too.

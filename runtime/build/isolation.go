@@ -47,9 +47,7 @@ func (c *component) readNetwork(name string) {
 
 	for _, other := range c.Template.UsedImages() {
 		spec := c.Template.Images[other]
-		joined := spec.List(image.KeyNetworks)
-		isMember := slices.Contains(joined, name) ||
-			(name == image.DefaultNetwork && len(joined) == 0 && spec.Values[image.KeyNetworkMode] == "")
+		isMember := slices.Contains(spec.NetworkNames(), name)
 
 		theirs, err := image.ParseNetwork(name, spec.List(key)) // The other component reports its own errors.
 		isComparable := err == nil && !strings.Contains(spec.Values[key], "$")
