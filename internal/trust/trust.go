@@ -27,6 +27,9 @@ type Use struct {
 	What  i18n.Text `json:"what"`  // description, such as "run on this host: date"
 	Line  string    `json:"line"`  // the property: "key = value"
 	Where string    `json:"where"` // the file or the instance with the line
+	// InEnvironment marks a use that only concerns one environment. Its permission is stored with AllowInEnvironment, so
+	// that the permissions for the lab neither replace it nor are replaced by it.
+	InEnvironment bool `json:"-"`
 }
 
 // String returns the line that describes the use in a plan.

@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/secrets"
+	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -132,7 +133,34 @@ func (h Host) Uses(dir string, environments ...string) (folder string, uses []tr
 		uses = append(uses, secretUsesAnywhere(t, dir)...)
 	}
 
+	for _, name := range environments {
+		uses = append(uses, h.environmentUses(folder, name)...)
+	}
+
 	return folder, slices.Concat(uses, secretUsesIn(t, dir, environments), preferenceUses(dir)), err
+}
+
+// environmentUses returns the uses that only concern one environment, for the images that were last built for it or else
+// for the lab. The plan for that environment reports errors.
+func (h Host) environmentUses(folder, name string) []trust.Use {
+	e, _ := environment.Open(folder, name)
+	p, unknown := h.Platforms.ForEnvironment(e.Target)
+	t, unreadable := template.Read(folder)
+	if unknown != nil || unreadable != nil || len(t.Images) == 0 {
+		return nil
+	}
+
+	built, _ := readLock(h.Root, folder, name)
+	if len(built.Components) == 0 {
+		built, _ = readLock(h.Root, folder, "")
+	}
+
+	provider := p.Open(platform.Deployment{Target: e.Target, Recipes: Run})
+	defer provider.Close()
+
+	uses := hostUses(platform.CapabilitiesOf(provider).HostUser, t.WithImages(built), folder, nil)
+
+	return slices.DeleteFunc(uses, func(u trust.Use) bool { return !u.InEnvironment })
 }
 
 // Trust stores the user's permission for the uses of this host that are both in allowed and in the plan.
@@ -142,6 +170,15 @@ func (s *Running) Trust(c Plan, allowed []trust.Use) error {
 		same := func(a trust.Use) bool { return a.Line == u.Line && a.Where == u.Where && a.String() == u.String() }
 		return !slices.ContainsFunc(allowed, same)
 	})
+
+	inEnvironment := slices.DeleteFunc(slices.Clone(uses), func(u trust.Use) bool { return !u.InEnvironment })
+	uses = slices.DeleteFunc(uses, func(u trust.Use) bool { return u.InEnvironment })
+	if len(inEnvironment) > 0 {
+		err := s.opt.Trust.AllowInEnvironment(s.Source, inEnvironment, time.Now())
+		if err != nil || len(uses) == 0 {
+			return err
+		}
+	}
 
 	if t, err := template.Read(s.Source); err == nil { // After an error, the plan must be for other files.
 		// Earlier permissions for secrets stay, because a deployment in another environment may need them for its next

@@ -94,6 +94,7 @@ func Images(t *testing.T, c Cluster, f ImageFacts) {
 	s.Fails(t, storeRecipe+":2: the key volumes mounts", "push", "--yes")
 	s.Edit(t, storeRecipe, "data:/data:ro", "data:/data, ./front:/front")
 	s.Edit(t, storeDockerfile, "first", "second")
+	s.askForIsolation(t)
 	s.Run(t, "outside of volumes is lost with /store", "push", "--plan")
 	s.planAndApply(t)
 	log := s.checkStarts(t, f.Hostname, "first", "second")
@@ -101,6 +102,8 @@ func Images(t *testing.T, c Cluster, f ImageFacts) {
 	s.Run(t, log, "shell", "/store", "--", "cat", "/data/log")
 	s.Run(t, "FROM scratch", "shell", "/store", "--", "cat", "/front/Dockerfile")
 	s.Run(t, log, "exec", "/store", "--", "cat", "/data/log")
+
+	s.Run(t, "0000000000000000", "exec", "/store", "--", "grep", "CapBnd", "/proc/self/status")
 
 	if f.Addresses != nil {
 		s.checkAddress(t, f)
@@ -117,6 +120,14 @@ func Images(t *testing.T, c Cluster, f ImageFacts) {
 	domain := s.Await(t, "the status", func(st api.Status) bool { return st.Running }).Domain
 	s.Run(t, "", "destroy", "--volumes")
 	s.checkLeftovers(t, domain, 0)
+}
+
+// askForIsolation gives the store a network of its own and no capabilities, and allows the cluster to weaken that. The
+// name by which the front calls the store becomes an alias in that network.
+func (s *story) askForIsolation(t *testing.T) {
+	s.Edit(t, storeRecipe, "aliases = files", "networks = back\nnetwork.back = alias=files\ncap-drop = ALL")
+	s.Fails(t, "run in the one network of the cluster", "push", "--yes")
+	s.Run(t, "instead of the networks back", "trust", "add")
 }
 
 // checkAddress checks that the front keeps its public address when it is replaced. It then removes the front, and

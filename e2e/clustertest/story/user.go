@@ -73,7 +73,7 @@ func (u *User) AddEnvironment(t testing.TB, flags ...string) {
 func (u *User) command(ctx context.Context, args ...string) *exec.Cmd {
 	switch args[0] {
 	case "env", "image":
-	case "secret":
+	case "secret", "trust":
 		args = slices.Insert(slices.Clone(args), 2, "--at", Environment)
 	default:
 		args = slices.Insert(slices.Clone(args), 1, "--at", Environment)

@@ -22,6 +22,8 @@ func lostIsolation(properties map[string]string, where func(key string) string) 
 				What:  i18n.Textf(loss.what, value),
 				Line:  loss.key + " = " + value,
 				Where: where(loss.key),
+
+				InEnvironment: true,
 			})
 		}
 	}

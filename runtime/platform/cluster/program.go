@@ -59,7 +59,7 @@ func BuiltImages(environment map[string]string, t *template.Template) map[string
 // addHostNames adds to all the name and the aliases by which the other machines of an application with images reach a
 // machine.
 func addHostNames(all, described map[string]string, machine string) {
-	names := targetkeys.Items(described[model.DockerAliases])
+	names := aliasesOf(described)
 	if _, ok := described[modelPeers]; ok || runsImage(described) {
 		names = append(names, path.Base(machine))
 	}
@@ -68,6 +68,22 @@ func addHostNames(all, described map[string]string, machine string) {
 	if len(names) > 0 {
 		all[cluster.NamesKey] = strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", ")
 	}
+}
+
+// aliasesOf returns the aliases of a machine. Those of single networks count too, because a cluster has one network.
+func aliasesOf(described map[string]string) []string {
+	names := targetkeys.Items(described[model.DockerAliases])
+
+	networks, _ := image.NetworksIn(described) // The build has checked them.
+	for _, n := range networks {
+		for _, alias := range n.Aliases {
+			if cluster.IsHostName(alias) && !slices.Contains(names, alias) {
+				names = append(names, alias)
+			}
+		}
+	}
+
+	return names
 }
 
 // addProgram adds to all the properties of a machine that runs an image. Its named volumes become private to the
@@ -89,7 +105,7 @@ func addProgram(all, described map[string]string) {
 	copyNonEmpty(all, map[string]string{
 		target.VolumesKey:          strings.Join(volumes, ", "),
 		cluster.CPUsKey:            cmp.Or(all[cluster.CPUsKey], cpusOf(described)),
-		cluster.ProgramAliasesKey:  described[model.DockerAliases],
+		cluster.ProgramAliasesKey:  strings.Join(aliasesOf(described), ", "),
 		cluster.ProgramHostnameKey: described[model.DockerHostname],
 		cluster.ProgramPlatformKey: described[model.DockerPlatform],
 	})

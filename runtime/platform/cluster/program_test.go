@@ -38,6 +38,10 @@ func TestPropertiesOfAnImage(t *testing.T) {
 		},
 		{withImage(properties{model.DockerAliases: "www, vm"}), cluster.NamesKey, "vm, www"},
 		{withImage(properties{model.DockerMountPrefix + "/db": "data:/db"}), target.VolumesKey, "data:/db"},
+		{
+			withImage(properties{image.NetworksProperty: "back", image.NetworkPrefix + "back": "alias=store"}),
+			cluster.NamesKey, "store, vm",
+		},
 		{withImage(properties{modelCPUs: "0.5"}), cluster.CPUsKey, "0.5"},
 		{properties{modelPeers: ""}, cluster.NamesKey, "vm"},
 		{properties{}, cluster.NamesKey, ""},
@@ -110,5 +114,23 @@ func TestTheCPUsOfComposeAreALimit(t *testing.T) {
 	described := map[string]string{modelNanoCPUs: "500000000"}
 	if refused := settingRefusals("web", nil, described); refused != nil || cpusOf(described) != "0.5" {
 		t.Errorf("got %q, %v", cpusOf(described), refused)
+	}
+}
+
+func TestLostIsolationNeedsConsent(t *testing.T) {
+	p, _ := open(properties{})
+	where := func(string) string { return "recipe" }
+
+	for key, value := range (properties{
+		image.NetworksProperty: "front", image.NetworkModeProperty: "none", image.CapDropProperty: "NET_RAW",
+	}) {
+		uses := p.Uses(withImage(properties{key: value}), where)
+		if len(uses) != 1 || uses[0].Key() != key || !uses[0].InEnvironment {
+			t.Errorf("%s: the uses are %v", key, uses)
+		}
+	}
+
+	if uses := p.Uses(withImage(nil), where); uses != nil {
+		t.Errorf("an image without isolation has the uses %v", uses)
 	}
 }

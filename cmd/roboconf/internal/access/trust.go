@@ -2,6 +2,7 @@ package access
 
 import (
 	"errors"
+	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -121,7 +122,7 @@ func trustAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return trustEnvironment(cmd, s, h, dir, at)
 			}
 
-			folder, uses, err := deployment.Host{Platforms: h.Platforms()}.Uses(dir)
+			folder, uses, err := hostUses(h, dir)
 			if err != nil {
 				return err
 			}
@@ -145,6 +146,16 @@ func trustAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
+// hostUses returns how the application in a folder uses its host, with the images that were last built for it.
+func hostUses(h *reach.Host, dir string, environments ...string) (folder string, uses []trust.Use, err error) {
+	root, err := deployment.Root(os.Getenv)
+	if err != nil {
+		return "", nil, err
+	}
+
+	return h.At(root).Uses(dir, environments...)
+}
+
 // writeUses prints how the application in a folder uses a host.
 func writeUses(s cli.Streams, folder string, uses []trust.Use) {
 	if len(uses) == 0 {
@@ -158,7 +169,7 @@ func writeUses(s cli.Streams, folder string, uses []trust.Use) {
 
 // trustEnvironment allows the files and the targets of an environment to use the host of its manager.
 func trustEnvironment(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string) error {
-	folder, lines, err := deployment.Host{Platforms: h.Platforms()}.Uses(dir, name)
+	folder, lines, err := hostUses(h, dir, name)
 	if err != nil {
 		return err
 	}
@@ -185,7 +196,7 @@ func distrustEnvironment(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, 
 
 	// A request may install the pod of a manager, so a pod is only contacted if the files have lines that need a
 	// permission.
-	_, lines, _ := deployment.Host{Platforms: h.Platforms()}.Uses(dir, name)
+	_, lines, _ := hostUses(h, dir, name)
 	var hadLines bool
 	var targetsErr error
 	err := changeTrust(cmd, s, h, dir, name, len(lines) > 0 || !e.Manager.IsPod(), func(c *client.Client) error {
