@@ -77,10 +77,21 @@ const blogCompose = `services:
     command: sh -c 'echo blog >/tmp/index.html; httpd -p 6379; exec httpd -f -p 8080 -h /tmp'
     stop_signal: SIGKILL
     ports: ["80:8080", "0.0.0.0:6379:6379"]
+    networks: [front, back]
+    cap_drop: [NET_RAW]
+networks:
+  front:
+  back: {internal: true}
 `
 
 // scan prints the ports of a host that accept a connection.
 const scan = `perl -MIO::Socket::INET -e 'IO::Socket::INET->new("%s:$_") and print "$_ " for 1..65535'`
+
+// expectTrustedGateway checks that web trusts the address from which the proxy calls it.
+func (p *project) expectTrustedGateway(environment string) {
+	const script = `ip route | grep "^default via $ROBOCONF_TRUSTED_PROXIES "`
+	p.run("roboconf", "shell", environment, "/web", "--", "sh", "-c", script)
+}
 
 func (b *bed) secondApplication() {
 	blog := newSource(b.t, "blog", map[string]string{"compose.yaml": blogCompose})
@@ -89,6 +100,7 @@ func (b *bed) secondApplication() {
 	b.addProd(blog, "blog.test")
 	b.underLoad(func() { blog.run("roboconf", "push", prod, "--yes") })
 	b.expect(b.curl("blog.test"), "^blog\n")
+	blog.expectTrustedGateway(prod)
 	oneOff := b.run("roboconf", "run", "-e", "prod", "web", "sh", "-c", "echo $DATABASE_URL")
 	b.expect(oneOff, `(?m)^postgresql://\w+:[^@$]+@`)
 	b.expect(b.on(b.other, fmt.Sprintf(scan, b.server)), "^22 80 443 $")
