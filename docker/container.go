@@ -586,10 +586,8 @@ func (h *Handler) startMachine(
 		return err
 	}
 
-	if cfg.needsLink() {
-		if err := h.startLink(ctx, e, machine.key.Domain, cfg, userData); err != nil {
-			return err
-		}
+	if err := h.openLink(ctx, e, machine.key, cfg, userData); err != nil {
+		return err
 	}
 
 	restored := false

@@ -15,17 +15,14 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agentd/brokerlink"
+	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
 // The link of a deployment is the container that runs the relay of package brokerlink, and the volume with its socket.
 // It only exists if a machine needs it.
 
-const (
-	roleLink = "link"
-	// labelBrokers lists the addresses to which the relay connects.
-	labelBrokers = "rbc.brokers"
-)
+const roleLink = "link"
 
 func linkName(deployment string) string  { return networkName(deployment) + "-link" }
 func linkImage(deployment string) string { return "roboconf/link:" + strings.ToLower(deployment) }
@@ -57,59 +54,68 @@ func mountLink(o *client.ContainerCreateOptions, deployment string, subnet netip
 	o.Config.Env = append(o.Config.Env, brokerlink.Variable+"="+value)
 }
 
-// startLink starts the link for a machine with the given user data. If they are empty, the link exists already.
-func (h *Handler) startLink(ctx context.Context, e *Engine, deployment string, cfg machineSettings, userData string) error {
-	var brokers []string
-	if userData != "" {
-		data, err := userdata.Parse(userData, nil)
-		if err != nil {
-			return err
-		}
-		brokers = data.Broker.Addresses
+// openLink lets a machine reach the broker of its user data, if it needs the link for that. Empty user data were given
+// before.
+func (h *Handler) openLink(ctx context.Context, e *Engine, k target.Key, cfg machineSettings, userData string) error {
+	if !cfg.needsLink() {
+		return nil
 	}
 
-	if err := h.ensureLink(ctx, e, deployment, cfg, brokers); err != nil {
-		return i18n.Errorf("start the container %s, through which it reaches the broker: %w", linkName(deployment), err)
+	h.networkMu.Lock()
+	defer h.networkMu.Unlock()
+
+	err := h.ensureLink(ctx, e, k.Domain, cfg)
+	if err == nil && userData != "" {
+		err = e.allowBroker(ctx, k, userData)
+	}
+
+	if err != nil {
+		return i18n.Errorf("start the container %s, through which it reaches the broker: %w", linkName(k.Domain), err)
 	}
 
 	return nil
 }
 
-// ensureLink starts the link. It replaces one that does not connect to all the given brokers, and keeps the earlier
-// addresses, because running agents may use them.
-func (h *Handler) ensureLink(ctx context.Context, e *Engine, deployment string, cfg machineSettings, brokers []string) error {
-	h.networkMu.Lock()
-	defer h.networkMu.Unlock()
-
-	name := linkName(deployment)
-	found, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{})
-	if err != nil && !isNotFound(err) {
+// allowBroker tells the relay the addresses at which a machine reaches its broker. Each machine may have other ones.
+func (e *Engine) allowBroker(ctx context.Context, k target.Key, userData string) error {
+	data, err := userdata.Parse(userData, nil)
+	if err != nil {
 		return err
 	}
 
-	var known []string
-	if err == nil {
-		if found.Container.Config.Labels[LabelDeployment] != deployment {
-			return i18n.Errorf("the container %s belongs to something else", name)
-		}
-		known = strings.Split(found.Container.Config.Labels[labelBrokers], ",")
+	name, text := brokerlink.AddressFile(k.App+k.Scope, data.Broker.Addresses)
+	file := containerFile{name, 0o600, strings.NewReader(text), int64(len(text))}
+
+	return e.copyFilesBelow(ctx, linkName(k.Domain), brokerlink.Folder, file)
+}
+
+// ensureLink starts a new link unless one runs, because agents are connected through that one.
+func (h *Handler) ensureLink(ctx context.Context, e *Engine, deployment string, cfg machineSettings) error {
+	name := linkName(deployment)
+	found, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{})
+
+	switch {
+	case isNotFound(err):
+	case err != nil:
+		return err
+	case found.Container.Config.Labels[LabelDeployment] != deployment:
+		return i18n.Errorf("the container %s belongs to something else", name)
+	case found.Container.State.Running && !found.Container.State.Restarting:
+		return nil
 	}
 
-	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(known, brokers))))
-	if !slices.Equal(all, known) {
-		h.beforeChange("create the link")
-		if err := h.createLink(ctx, e, deployment, cfg, strings.Join(all, ",")); err != nil {
-			return err
-		}
+	h.beforeChange("create the link")
+	if err := h.createLink(ctx, e, deployment, cfg); err != nil {
+		return err
 	}
 
-	_, err = e.api.ContainerStart(ctx, name, client.ContainerStartOptions{}) // succeeds if it runs already
+	_, err = e.api.ContainerStart(ctx, name, client.ContainerStartOptions{})
 
 	return err
 }
 
 // createLink creates the container of the link, in place of an existing one. Its image has nothing but the agent.
-func (h *Handler) createLink(ctx context.Context, e *Engine, deployment string, cfg machineSettings, brokers string) error {
+func (h *Handler) createLink(ctx context.Context, e *Engine, deployment string, cfg machineSettings) error {
 	agent, err := agentPath(cfg.agent)
 	if err != nil {
 		return err
@@ -149,8 +155,8 @@ func (h *Handler) createLink(ctx context.Context, e *Engine, deployment string, 
 		Config: &container.Config{
 			Image:      linkImage(deployment),
 			Entrypoint: append([]string{program}, cfg.args...),
-			Env:        []string{brokerlink.RelayVariable + "=" + brokers},
-			Labels:     map[string]string{LabelDeployment: deployment, LabelRole: roleLink, labelBrokers: brokers},
+			Env:        []string{brokerlink.RelayVariable + "=true"},
+			Labels:     map[string]string{LabelDeployment: deployment, LabelRole: roleLink},
 		},
 	})
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/docker/hostport"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -22,7 +23,7 @@ func TestNetworkGetsAnotherSubnetIfItsOwnIsTaken(t *testing.T) {
 		_, _ = io.WriteString(w, answer)
 	})
 
-	if err := e.createNetwork(t.Context(), "n", "d"); err != nil || creations.Load() != 4 {
+	if err := e.createNetwork(t.Context(), "n", networkOptions("d", image.NetworkDefinition{})); err != nil || creations.Load() != 4 {
 		t.Error(creations.Load(), err)
 	}
 }

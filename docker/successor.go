@@ -96,6 +96,10 @@ func (h *Handler) takeOverSuccessor(
 		return none, true, err
 	}
 
+	if err := h.openLink(ctx, e, spec.Key, cfg, spec.UserData); err != nil {
+		return none, true, err
+	}
+
 	// The agent watches its user data. A signal would do too, but the engine then counts the container as stopped by
 	// the user, and does not start it after a reboot (moby, daemon/kill.go).
 	files, err := h.writeUserData(c, spec.UserData)

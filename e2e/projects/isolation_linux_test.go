@@ -4,10 +4,10 @@ package projects
 
 import (
 	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
@@ -31,6 +31,12 @@ func newComposeProject(t *testing.T, name, services string) *project {
 func (p *project) script(service, script string) string {
 	p.t.Helper()
 	return p.run("roboconf", "exec", service, "--", "sh", "-c", script)
+}
+
+// deploymentOf returns the name of the deployment of a machine, which is part of the names of its networks.
+func (p *project) deploymentOf(machine string) string {
+	format := fmt.Sprintf("--format={{index .Config.Labels %q}}", docker.LabelDeployment)
+	return strings.TrimSpace(p.run("docker", "inspect", format, p.container(machine)))
 }
 
 // expectUnreachable fails if a service gets an answer from any address of another one.
@@ -69,10 +75,12 @@ func TestIsolationOfAComposeFileIsKept(t *testing.T) {
 	p.run("roboconf", "init")
 	p.up()
 
+	deployment := p.deploymentOf("web")
+
 	p.expect(p.script("api", "wget -qO- store:8000/hostname; wget -qO- web:8000/hooked && echo hooked"), "db", "hooked")
 	p.expectUnreachable("web", "db")
 	p.expectUnreachable("gate", "web")
-	p.expect(p.script("db", "ip route | grep default || echo no way out"), "no way out")
+	p.expect(p.run("docker", "network", "ls", "--format={{.Name}} {{.Internal}}"), deployment+`-back-\w+ true`)
 	p.expect(p.script("sealed", "ls /sys/class/net | grep eth || echo none; grep CapBnd /proc/self/status"),
 		"none", "0{16}")
 	p.expect(p.get("/hostname"), "gate")
@@ -83,7 +91,7 @@ func TestIsolationOfAComposeFileIsKept(t *testing.T) {
 
 	p.run("roboconf", "down", "--volumes")
 	for _, kind := range []string{"container", "network", "volume"} {
-		if all := p.run("docker", kind, "ls"); strings.Contains(all, filepath.Base(p.dir)) {
+		if all := p.run("docker", kind, "ls"); strings.Contains(all, deployment) {
 			t.Errorf("down has left a %s:\n%s", kind, all)
 		}
 	}
@@ -174,6 +182,14 @@ func TestToolsOfTheEngineSeeTheService(t *testing.T) {
 	awaitHealth("unhealthy")
 }
 
+// linkID returns the id of the container through which separated agents reach the broker.
+func (p *project) linkID() string {
+	id := p.run("docker", "ps", "--quiet", "--filter", "name="+p.deploymentOf("db")+"-link$")
+	p.expect(id, `^\w+\n$`)
+
+	return id
+}
+
 // A request to web only succeeds if web reaches db.
 const balancedServices = `
   web:
@@ -199,10 +215,15 @@ func TestSeparateNetworksLoseNoRequest(t *testing.T) {
 	p.up()
 	p.expect(p.get("/"), "^one$")
 
+	link := p.linkID()
 	for _, edition := range []string{"two", "three"} {
 		p.replace("compose.yaml", `EDITION: \w+`, "EDITION: "+edition)
 		p.withVisitor(func() { p.up() })
 		p.expect(p.get("/"), "^"+edition+"$")
+	}
+
+	if p.linkID() != link {
+		t.Error("the link was replaced, which disconnects all agents")
 	}
 
 	networks := p.run("docker", "inspect", "--format={{range $name, $_ := .NetworkSettings.Networks}}{{$name}} {{end}}",

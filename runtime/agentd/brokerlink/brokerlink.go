@@ -6,10 +6,14 @@ package brokerlink
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"io"
+	"io/fs"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -28,7 +32,7 @@ const (
 	Variable = "ROBOCONF_BROKER_LINK"
 	NoSubnet = "none"
 
-	// RelayVariable makes the program a relay. It lists the addresses of the broker, separated by commas.
+	// RelayVariable makes the program a relay.
 	RelayVariable = "ROBOCONF_BROKER_RELAY"
 )
 
@@ -64,8 +68,28 @@ func Dial(ctx context.Context, socket, address string) (net.Conn, error) {
 	return conn, nil
 }
 
-// Serve relays the connections at socket until the context ends. It connects only to the given addresses.
-func Serve(ctx context.Context, socket string, addresses []string) error {
+// addressesSuffix ends the names of the files that AddressFile describes.
+const addressesSuffix = ".addresses"
+
+// AddressFile returns the file in Folder that allows the relay to connect to the broker of a machine.
+func AddressFile(machine string, addresses []string) (name, text string) {
+	sum := sha256.Sum256([]byte(machine))
+	return hex.EncodeToString(sum[:8]) + addressesSuffix, strings.Join(addresses, "\n") + "\n"
+}
+
+// isAllowed reports whether one of the files of AddressFile lists an address.
+func isAllowed(folder fs.FS, address string) bool {
+	names, _ := fs.Glob(folder, "*"+addressesSuffix) // The pattern is valid.
+
+	return slices.ContainsFunc(names, func(name string) bool {
+		text, _ := fs.ReadFile(folder, name) // An unreadable file allows nothing.
+		return slices.Contains(strings.Fields(string(text)), address)
+	})
+}
+
+// Serve relays the connections at socket until the context ends. It connects only to the addresses that the files beside
+// the socket list at that moment, so a new machine does not interrupt the others.
+func Serve(ctx context.Context, socket string) error {
 	_ = os.Remove(socket) // A relay that was killed leaves it behind.
 
 	listener, err := new(net.ListenConfig).Listen(ctx, "unix", socket)
@@ -89,12 +113,12 @@ func Serve(ctx context.Context, socket string, addresses []string) error {
 			return err
 		}
 
-		go relay(ctx, conn, addresses)
+		go relay(ctx, conn, os.DirFS(filepath.Dir(socket)))
 	}
 }
 
 // relay connects a client to the address that it asks for, and copies until either side closes its connection.
-func relay(ctx context.Context, client net.Conn, addresses []string) {
+func relay(ctx context.Context, client net.Conn, folder fs.FS) {
 	defer client.Close()
 
 	_ = client.SetReadDeadline(time.Now().Add(dialTimeout)) // The connection is open.
@@ -103,8 +127,8 @@ func relay(ctx context.Context, client net.Conn, addresses []string) {
 		return
 	}
 
-	if !slices.Contains(addresses, address) {
-		_, _ = io.WriteString(client, "it only connects to "+strings.Join(addresses, ", ")+"\n")
+	if !isAllowed(folder, address) {
+		_, _ = io.WriteString(client, "it only connects to the broker\n")
 		return
 	}
 

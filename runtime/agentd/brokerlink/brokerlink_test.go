@@ -5,6 +5,7 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"testing/fstest"
 )
 
 func TestTheRelayConnectsOnlyToTheBroker(t *testing.T) {
@@ -22,8 +23,9 @@ func TestTheRelayConnectsOnlyToTheBroker(t *testing.T) {
 	}()
 
 	ask := func(allowed string) string {
+		name, text := AddressFile("shop/web", []string{allowed})
 		client, server := net.Pipe()
-		go relay(t.Context(), server, []string{allowed})
+		go relay(t.Context(), server, fstest.MapFS{name: {Data: []byte(text)}})
 
 		_, _ = io.WriteString(client, broker.Addr().String()+"\n")
 		answer, _ := io.ReadAll(client)

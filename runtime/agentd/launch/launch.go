@@ -96,8 +96,8 @@ func (p *Program) Run(ctx context.Context) int {
 		return Fine
 	}
 
-	if addresses := os.Getenv(brokerlink.RelayVariable); addresses != "" {
-		return p.relayBroker(ctx, addresses)
+	if os.Getenv(brokerlink.RelayVariable) != "" {
+		return p.relayBroker(ctx)
 	}
 
 	if pid1.Wanted() {

@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"strings"
 
 	"github.com/roboconf/workbench/runtime/agentd/brokerlink"
 	"github.com/roboconf/workbench/runtime/bus"
@@ -15,8 +14,8 @@ import (
 )
 
 // relayBroker runs the relay of package brokerlink, and returns the exit code.
-func (p *Program) relayBroker(ctx context.Context, addresses string) int {
-	if err := brokerlink.Serve(ctx, brokerlink.Socket, strings.Split(addresses, ",")); err != nil {
+func (p *Program) relayBroker(ctx context.Context) int {
+	if err := brokerlink.Serve(ctx, brokerlink.Socket); err != nil {
 		fmt.Fprintln(p.Err, "roboconf-agent:", err)
 		return Failed
 	}
