@@ -8,19 +8,21 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-func TestSingleMachineWaitsForNoName(t *testing.T) {
+func TestAMachineWaitsForTheNamesInItsNetworks(t *testing.T) {
 	t.Parallel()
 
-	for want, machines := range map[string][]*model.Instance{
-		"":       {{Name: "web"}},
-		"web,db": {{Name: "web"}, {Name: "db"}},
-	} {
+	vm := &model.Component{Name: "VM", Installer: model.Ref{Name: "target"}}
+	web := &model.Instance{Name: "web", Component: "VM"}
+	db := &model.Instance{Name: "db", Component: "VM"}
+	apart := &model.Instance{Name: "db", Component: "VM", Data: map[string]string{image.NetworksProperty: "back"}}
+
+	for want, machines := range map[string][]*model.Instance{"": {web}, "web,db": {web, db}, "web": {web, apart}} {
 		files := &template.Template{
-			App:    &model.Application{Instances: machines},
+			App:    &model.Application{Graph: model.NewGraph([]*model.Component{vm}, nil), Instances: machines},
 			Images: map[string]*image.Spec{"Web": {}},
 		}
 
-		if got := peerNames(Plan{files: files, deployedFiles: files}); got != want {
+		if got := peerNames(Plan{files: files, deployedFiles: files})["VM"]; got != want {
 			t.Errorf("the peers are %q, want %q", got, want)
 		}
 	}
