@@ -36,6 +36,7 @@ var markers = map[string]marker{
 	"the marker of an unfinished":  {"docker/*.go", `"rbc\.unfinished-copy"`},
 	"host key of":                  {"*.go", `"rbc\.hostkey"`},
 	"[applied SQL files]":          {"editor/detect/*.go", `"roboconf_migrations"`},
+	"agent: the program of":        {"runtime/plugin/program/*.go", `strictPrefix = "#-"`},
 	"agent: files that live":       {"*.go", `"ledger\.#"`},
 	"secrets of applications":      {"*.go", `"application-secrets"`},
 	"revisions of secrets":         {"*.go", `"\.revisions-#"`},
