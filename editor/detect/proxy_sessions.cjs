@@ -21,10 +21,12 @@ function adapt(create, self, [options = {}]) {
   };
 }
 
-const load = Module.prototype.load;
-Module.prototype.load = function (file) {
-  load.apply(this, arguments);
+// This runs before Node keeps the exports of a module for import statements.
+const compile = Module.prototype._compile;
+Module.prototype._compile = function (code, file) {
+  const result = compile.apply(this, arguments);
   if (/node_modules.(express|cookie)-session.index[.]js$/.test(file)) {
     this.exports = new Proxy(this.exports, { apply: adapt });
   }
+  return result;
 };
