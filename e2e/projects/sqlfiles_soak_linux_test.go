@@ -37,6 +37,9 @@ func TestSQLFilesRunOnce(t *testing.T) {
 			expectBirds("1")
 
 			const more = "UPDATE birds SET c = c + 10;\nCREATE TABLE nests (id int);\n"
+			p.write("migrations/10_more.sql", "ROLLBACK;\n"+more)
+			p.expectFailedUp("10_more.sql has a ROLLBACK")
+
 			p.write("migrations/10_more.sql", more+"SELECT * FROM typo;\n")
 			p.expectFailedUp("10_more.sql failed: .*typo")
 

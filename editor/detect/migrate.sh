@@ -23,6 +23,12 @@ code() { up_section "$1" | sed -E "/^\s*--/d" | tr -d "[:space:]"; }
 checksum() { code "$1" | sha256sum | cut -c1-64; }
 rewritten() { up_section "$1" | sed -E "$rewrite"; }
 
+# rolls_back succeeds if a file ends the transaction that records it. A procedure may roll back when it is called.
+rolls_back() {
+  grep -qiE "^\s*rollback( work| transaction)?\s*;" <(up_section "$1") &&
+    ! grep -qiE "\b(procedure|function)\b" <(up_section "$1")
+}
+
 statements() {
   rewritten "$1" | sed -E "/^\s*($skipped)/I{:a; /;/!{\$d; N; ba}; s/[^;]*;//}" |
     if [[ $client = psql* ]]; then cat; else
@@ -86,6 +92,8 @@ for file in "${files[@]}"; do
     fail "$file was applied as ${earlier:64}; restore that name"
   elif grep -qiE "^[^-]*\b(drop|delete|truncate)\b" < <(up_section "$file" | sed -nE "/$plain_down/I,\$p"); then
     fail "$file seems to undo its changes; begin it with the line \"-- Up\", or remove the comment of its last part"
+  elif rolls_back "$file"; then
+    fail "$file has a ROLLBACK, after which its changes could not be recorded; remove that statement"
   else
     pending+=("$file")
   fi
