@@ -91,7 +91,10 @@ func TestComposeProjectWhosePagesCallLocalhost(t *testing.T) {
 
 	for position, content := range projects {
 		t.Run(position, func(t *testing.T) {
-			p := initProject(t, content, InitOptions{})
+			byDefault := initProject(t, content, InitOptions{})
+			byDefault.wantText(mainGraph, `origins = "localhost:8000"`, `direct_ports = "8000"`)
+
+			p := initProject(t, content, InitOptions{Balancer: "none"})
 			p.wantText("roboconf/graph/Api/recipe.properties", "ports = 8000:5000")
 			p.wantInReport(InitOptions{}, position+": frontend: the pages call localhost:8000, so they only work on "+
 				"this computer; before you deploy, run: roboconf init --balancer nginx")

@@ -76,8 +76,7 @@ func TestComposePagesThatCallLocalhostWorkOnAServer(t *testing.T) {
   client: {build: client, init: true, ports: ["%d:8000"], depends_on: [api]}
 `, apiPort, b.port))
 
-	b.expect(b.run("roboconf", "init"), "before you deploy, run: roboconf init --balancer nginx")
-	b.run("roboconf", "init", "--balancer", "nginx")
+	b.expect(b.run("roboconf", "init"), "Routes")
 	b.commit("the model")
 
 	b.up()

@@ -15,8 +15,8 @@ import (
 )
 
 // routeServices looks for a front end among the services of a Compose file whose pages call other services on
-// localhost. That only works on the computer that runs them. If the user has chosen nginx, routeServices puts these
-// services behind it; otherwise it adds a finding. It reports whether the choice of the balancer is settled.
+// localhost. That only works on the computer that runs them. routeServices puts these services behind nginx, and reports
+// whether it has. If the user has chosen another balancer or none, it adds a finding instead.
 func (c *conversion) routeServices() bool {
 	parts := c.publishedParts()
 	for _, frontEnd := range parts {
@@ -31,7 +31,7 @@ func (c *conversion) routeServices() bool {
 			continue
 		}
 
-		if c.source.Balancer == Nginx {
+		if c.source.Balancer == Nginx || c.source.Balancer == ProposeBalancer {
 			c.balanceServices(frontEnd, servers)
 			return true
 		}
@@ -40,7 +40,7 @@ func (c *conversion) routeServices() bool {
 			"the pages call localhost:%d, so they only work on this computer; before you deploy, run: "+
 				"roboconf init --balancer nginx", first.Port)
 
-		return c.source.Balancer == ProposeBalancer
+		return false
 	}
 
 	return false
