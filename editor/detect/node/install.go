@@ -184,7 +184,14 @@ var (
 
 // needsCompiler reports whether the installation may need a compiler.
 func (p *project) needsCompiler() bool {
-	m, _ := p.findDependent(nativeModules...)
+	modules := nativeModules
+	if m, _ := p.findDependent("bcrypt"); m != nil && !p.EarlierModel {
+		if major, known := singleMajor(m.allDependencies()["bcrypt"]); known && major >= 6 { // it contains its binaries
+			modules = slices.DeleteFunc(slices.Clone(modules), func(name string) bool { return name == "bcrypt" })
+		}
+	}
+
+	m, _ := p.findDependent(modules...)
 	return m != nil || p.Has("binding.gyp") || lockedNative.MatchString(p.Text(p.manager.lockFile))
 }
 
