@@ -54,7 +54,10 @@ func TestServersThatSpeakWebSockets(t *testing.T) {
 		files         map[string]string
 		want, without string
 	}{
-		{"django channels daphne uvicorn gunicorn", djangoFiles("", withBoth, ""), "daphne -b 0.0.0.0 -p $PORT p.asgi:application", "django_asgi"},
+		{
+			"django channels daphne uvicorn gunicorn", djangoFiles("", withBoth, ""),
+			"daphne -b 0.0.0.0 -p $PORT p.asgi:application", "django_asgi",
+		},
 		{"django channels", djangoFiles("", withBoth, ""), "-dir daphne", ""},
 		{"django channels uvicorn", djangoFiles("", withBoth, ""), "-dir websockets", "daphne"},
 		{"django hypercorn", djangoFiles("src/", withBoth, ""), "env PYTHONPATH=src hypercorn p.asgi:application", ""},
