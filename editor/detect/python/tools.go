@@ -20,6 +20,9 @@ var (
 	runsDramatiq = regexp.MustCompile(`dramatiq`)
 	runsHuey     = regexp.MustCompile(`huey`)
 
+	createsTables    = regexp.MustCompile(`\.create_all\b`)
+	dropsThenCreates = regexp.MustCompile(`\.drop_all\b.*\s+.*\.create_all\b`)
+
 	taskiqBroker = regexp.MustCompile(`(?m)^(\w+)(?: *: *\w+)? *= *\(?\s*(?:ListQueue|RedisStream|PubSub|AioPika)Broker\(`)
 )
 
@@ -43,6 +46,12 @@ var tools = []detect.Tool{
 		Name: "Aerich", Libraries: "aerich", Files: "pyproject.toml aerich.ini",
 		Code:    regexp.MustCompile(`\[(tool\.)?aerich\]`),
 		Command: "aerich upgrade",
+	},
+	{
+		Name: "reset of the tables", Libraries: "sqlalchemy sqlmodel flask-sqlalchemy", Code: dropsThenCreates,
+		If: "{onlyResetsTables}",
+		Obstacle: "only this code creates the tables, and it deletes all rows first, so no job runs it; " +
+			"unless the program does, run it once yourself",
 	},
 
 	{
@@ -194,6 +203,10 @@ func (p *project) toolValue(placeholder string, m detect.Match) string {
 		return p.hueyModule(m)
 	case "hueyIsDeferred":
 		return p.hueyIsDeferred()
+	case "onlyResetsTables":
+		if len(p.Search(createsTables, ".py")) == len(p.Search(dropsThenCreates, ".py")) {
+			return "true"
+		}
 	}
 
 	return ""
