@@ -1,5 +1,7 @@
-// Package routes finds out how the parts of a project call each other, so that a load balancer can serve them all at one
-// address. It reads the proxy settings of front ends, their variables, and the addresses in their code.
+// Package routes finds out how the parts of a project call each other.
+//
+// It reads the proxy settings of front ends, their variables, and the addresses in their code. A load balancer can then
+// serve all parts at one address.
 //
 // The project keeps its addresses. The load balancer replaces them in the scripts that it sends to browsers, and relays
 // lead to it from the localhost of each container.

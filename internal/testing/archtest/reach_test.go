@@ -180,8 +180,8 @@ var mayReach = []importRule{
 		editor/langquery editor/names editor/assist/... github.com/sahilm/fuzzy`},
 	{"editor/autosave", noScreen, language + "editor/langquery editor/text editor/workspace github.com/rivo/uniseg"},
 	{"editor/compose", "it reads another format, which only new projects need", language + yaml + dockerfiles + `
-		editor/detect github.com/pelletier/go-toml/v2 github.com/Masterminds/semver/v3 internal/codec/javaprops
-		internal/shellword`},
+		editor/detect editor/detect/routes github.com/pelletier/go-toml/v2 github.com/Masterminds/semver/v3
+		internal/codec/javaprops internal/shellword`},
 	{"editor/detect/...", "a language only reads the files that it is given", language + dockerfiles + `
 		editor/detect/... internal/testing/golden internal/shellword github.com/rogpeppe/go-internal
 		github.com/pelletier/go-toml/v2 github.com/Masterminds/semver/v3 golang.org/x/mod go.yaml.in/yaml/v4`},
