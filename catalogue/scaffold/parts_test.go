@@ -136,7 +136,7 @@ func TestAppThatAnEarlierVersionAddedKeepsItsBuild(t *testing.T) {
 		p.write(files{"src/package.json": fmt.Sprintf(manifest, "tsc --noEmit && vite build")})
 		p.refresh(forLab)
 
-		if dockerfile := p.read("graph/Shop/Dockerfile"); strings.Contains(dockerfile, "npm run build") != isEarlier {
+		if dockerfile := p.read("graph/Shop/Dockerfile"); strings.Contains(dockerfile, "ROBOCONF_LAB") == isEarlier {
 			t.Errorf("added by an earlier version: %t; the Dockerfile is:\n%s", isEarlier, dockerfile)
 		}
 	}

@@ -90,9 +90,8 @@ func TestBuildsAcceptWhatDevelopmentAccepts(t *testing.T) {
 		files texts
 		want  []string
 	}{
-		{site("tsc -b && vite build", `{"noEmit": true}`), []string{"RUN vite build", "does not check types"}},
-		{site(`run-p type-check \"build-only {@}\" --`, ""), []string{"RUN npm run build-only"}},
-		{site("tsc -b && vite build", "{}"), []string{"RUN npm run build\n", "!does not check types"}},
+		{site("tsc -b && vite build", `{"noEmit": true}`), []string{"{ npm run build || ", "fail.' && vite build; }"}},
+		{site(`run-p type-check \"build-only {@}\" --`, ""), []string{"fail.' && npm run build-only; }"}},
 		{site("tsc --noEmit && vite build && node a.js", ""), []string{"RUN npm run build\n"}},
 		{locked(`, "node_modules/b": {"version": "18.3.1"}`), []string{"npm ci --no-audit"}},
 		{locked(`, "node_modules/b": {"version": "19.0.0"}`), []string{"npm ci --legacy-peer-deps"}},
@@ -103,6 +102,6 @@ func TestBuildsAcceptWhatDevelopmentAccepts(t *testing.T) {
 		expectParts(t, b.dockerfile+b.findings, c.want...)
 
 		earlier := describeBuild(t, detect.Choices{EarlierModel: true}, c.files)
-		expectParts(t, earlier.dockerfile, "!RUN vite", "!build-only", "!--force", "!--legacy")
+		expectParts(t, earlier.dockerfile, "!vite build", "!build-only", "!--force", "!--legacy")
 	}
 }

@@ -17,12 +17,37 @@ func (p *project) withLabFallback(m *manifest, line, command string) string {
 		return line
 	}
 
+	if bundler := p.bundlerCommand(m, command); bundler != "" {
+		return detect.OrInLab(line, bundler)
+	}
+
 	fallback := p.uncheckedBuild(commands[len(commands)-1])
 	if fallback == "" || commands[len(commands)-1].pkg != m {
 		return line
 	}
 
 	return detect.OrInLab(line, fallback)
+}
+
+var (
+	// checkThenBundle matches the build scripts of Vite's templates. Its group is the command of the bundler.
+	checkThenBundle = regexp.MustCompile(`^(?:vue-)?tsc(?: +(?:-b|--build|--noEmit))* *&& *(vite build(?: [\w ./=-]+)?)$`)
+	// checkBesideBundle matches the build script of create-vue.
+	checkBesideBundle = regexp.MustCompile(`^run-p type-check "?build-only\b`)
+)
+
+// bundlerCommand returns the part of a script that bundles the pages, if the rest of it only checks types. Otherwise it
+// returns "".
+func (p *project) bundlerCommand(m *manifest, script string) string {
+	if checkBesideBundle.MatchString(script) && m.Scripts["build-only"] != "" {
+		return p.runScriptCommand("build-only")
+	}
+
+	if bundler := firstGroup(checkThenBundle, script); bundler != "" {
+		return p.programCommand(bundler)
+	}
+
+	return ""
 }
 
 var (

@@ -275,10 +275,6 @@ func (p *project) buildCommands(commands []command) (lines []string) {
 		needsFrameworkBuild := p.framework.build != "" && (p.framework.site == nil || commands == nil)
 
 		switch script := p.buildScript(m); {
-		case script != "" && p.bundlerCommand(m, script) != "":
-			add(m, p.bundlerCommand(m, script))
-			p.Note(p.lineOf(m, script), "the build does not check types, like the development server; "+
-				"to check them, run this script in the Dockerfile")
 		case script != "":
 			add(m, p.withLabFallback(m, p.runScriptCommand(script), m.Scripts[script]))
 			if anyCommandMatches(p.expandCommands(m, m.Scripts[script]), migration) {

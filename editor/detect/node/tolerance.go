@@ -3,7 +3,6 @@ package node
 import (
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -72,34 +71,4 @@ func resolve(packages map[string]lockedPackage, dir, name string) (lockedPackage
 		}
 		dir = path.Dir(dir)
 	}
-}
-
-var (
-	// checkThenBundle matches the build scripts of Vite's templates. Its group is the command of the bundler.
-	checkThenBundle = regexp.MustCompile(`^(?:vue-)?tsc(?: +(?:-b|--build|--noEmit))* *&& *(vite build(?: [\w ./=-]+)?)$`)
-	// checkBesideBundle matches the build script of create-vue.
-	checkBesideBundle = regexp.MustCompile(`^run-p type-check "?build-only\b`)
-	noEmit            = regexp.MustCompile(`"noEmit"\s*:\s*true|--noEmit|@vue/tsconfig`)
-)
-
-// bundlerCommand returns the command that builds a package without the type check of its script, or "" if the script
-// must run as it is. The check writes no file, and projects that are only run with their development server often fail
-// it.
-func (p *project) bundlerCommand(m *manifest, script string) string {
-	line := m.Scripts[script]
-	if p.EarlierModel || m.Scripts["pre"+script]+m.Scripts["post"+script] != "" {
-		return ""
-	}
-
-	if checkBesideBundle.MatchString(line) && m.Scripts["build-only"] != "" {
-		return p.runScriptCommand("build-only")
-	}
-
-	settings := line + p.Code(m.path("tsconfig.json")) + p.Code(m.path("tsconfig.app.json"))
-	buildsLibraries := len(p.withLibraries(m)) > 1 // tsc -b may compile them
-	if bundle := firstGroup(checkThenBundle, line); bundle != "" && noEmit.MatchString(settings) && !buildsLibraries {
-		return p.programCommand(bundle)
-	}
-
-	return ""
 }
