@@ -154,3 +154,19 @@ func TestSQLJobOfAPartWithItsOwnDockerfileIsNotReportedAsMissing(t *testing.T) {
 	p.wantIn(report, "api-schema")
 	p.wantNotIn(report, "is missing")
 }
+
+func TestServicesWaitForAPlainDatabase(t *testing.T) {
+	const file = `services:
+  web: {image: shop, depends_on: [db, checked, api]}
+  api: {image: api}
+  db: {image: "postgres:17"}
+  checked: {image: redis, healthcheck: {test: [CMD, missing]}}
+`
+
+	p := initProject(t, files{"compose.yaml": file}, InitOptions{})
+	p.wantText(webRecipe, "start-after = Api, Checked\n")
+
+	p.write(files{initRecord: strings.Replace(p.snapshot()[initRecord], `"whole": true,`, "", 1)})
+	p.init(InitOptions{})
+	p.wantText(webRecipe, "start-after = Api, Checked, Db\n")
+}

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/roboconf/workbench/model/services"
 )
 
 // dependency is a service that another service needs.
@@ -83,7 +85,7 @@ func (c *conversion) readDependencies(s *service) {
 		s.imports = append(s.imports, dependency{
 			service:   needed,
 			optional:  !d.Required || (needed.replicas == 0 && s.replicas > 0),
-			startOnly: !completed && d.Condition != types.ServiceConditionHealthy,
+			startOnly: !completed && d.Condition != types.ServiceConditionHealthy && !c.isAwaitedServer(needed),
 		})
 	}
 
@@ -115,4 +117,14 @@ func (c *conversion) networkAliases(s *service) (names []string) {
 
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" })
+}
+
+// isAwaitedServer reports whether services wait until a server accepts connections, although they only ask for its
+// start. Migrations in an entry point often fail unnoticed on a database that is still being created. A server with a
+// health check is not awaited, because nothing shows that the check works.
+func (c *conversion) isAwaitedServer(s *service) bool {
+	isKnown := s.Build == nil && services.KindOf("", s.Image) != ""
+	runsAsUsual := s.Command == nil && s.Entrypoint == nil && s.HealthCheck == nil && s.NetworkMode == ""
+
+	return isKnown && runsAsUsual && !c.source.EarlierModel
 }
