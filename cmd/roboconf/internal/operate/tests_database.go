@@ -150,6 +150,12 @@ func (r redirection) databaseOf(kind services.Kind) (found database, ok bool) {
 	return found, found.engine != 0
 }
 
+// mayBeIgnored reports whether programs often ignore the name in the URL of a database of a kind.
+func (r redirection) mayBeIgnored(kind services.Kind) bool {
+	db, found := r.databaseOf(kind)
+	return found && db.engine == mongo
+}
+
 // apply returns those of the variables that name one of the databases, with the database of the tests in its place.
 func (r redirection) apply(variables []string) (changed []string) {
 	for _, variable := range variables {

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/roboconf/workbench/model/services"
 )
 
 func TestVariablesLeadToTheTestDatabase(t *testing.T) {
@@ -55,4 +57,12 @@ func FuzzDatabaseURL(f *testing.F) {
 			t.Errorf("%q becomes %q", text, db.testURL())
 		}
 	})
+}
+
+func TestOnlyTheNameOfAMongoDatabaseMayBeIgnored(t *testing.T) {
+	r := redirectionFor([]string{"MONGO_URL=mongodb://db/shop", "DATABASE_URL=postgres://a:b@db/shop"}, false)
+
+	if !r.mayBeIgnored(services.Database) || r.mayBeIgnored(services.SQL) || r.mayBeIgnored(services.Cache) {
+		t.Errorf("wrong for %+v", r)
+	}
 }

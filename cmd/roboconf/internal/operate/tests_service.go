@@ -55,10 +55,13 @@ func (r *serviceTests) dependencies(name string) (list []*services.Service) {
 	return list
 }
 
-// databaseUse returns the value of image.KeyTestDatabase.
+// databaseUse returns the value of image.KeyTestDatabase, or its default.
 func (r *serviceTests) databaseUse() string {
-	written := r.tests.files.Images[r.instance.Component].Values[image.KeyTestDatabase]
-	return cmp.Or(strings.ToLower(written), image.DatabaseSeparate)
+	return cmp.Or(r.writtenDatabaseUse(), image.DatabaseSeparate)
+}
+
+func (r *serviceTests) writtenDatabaseUse() string {
+	return strings.ToLower(r.tests.files.Images[r.instance.Component].Values[image.KeyTestDatabase])
 }
 
 // jobs returns the jobs that fill the database of the tests, each after those that it waits for.
@@ -257,25 +260,39 @@ func (r *serviceTests) separateData(
 		}
 
 		reason := r.createDatabase(ctx, server, redirect, program)
-		if reason == nil {
+		advice := i18n.Textf("To allow that from now on, add to the recipe of %s: %s = %s",
+			r.service, image.KeyTestDatabase, image.DatabaseLab)
+
+		switch {
+		case reason != nil:
+			redirect = redirect.without(server.Kind)
+		case redirect.mayBeIgnored(server.Kind) && r.writtenDatabaseUse() == "":
+			reason = i18n.Errorf("they get another URL, but code for MongoDB often names the database itself")
+			advice = i18n.Textf("If yours takes the name from the URL, add to the recipe of %s: %s = %s",
+				r.service, image.KeyTestDatabase, image.DatabaseSeparate)
+		default:
 			continue
 		}
 
-		r.streams.Notify("The tests of %s can change the data of %s in the lab: %s.", r.service, server.Name, reason)
-		if !r.tests.yes {
-			r.streams.Notify("To allow that from now on, add to the recipe of %s: %s = %s",
-				r.service, image.KeyTestDatabase, image.DatabaseLab)
-
-			if err := cli.Confirm(ctx, r.streams, "Run them anyway?"); err != nil {
-				return redirect, false, err
-			}
+		if err := r.confirmSharedData(ctx, server.Name, reason, advice); err != nil {
+			return redirect, false, err
 		}
 
-		redirect = redirect.without(server.Kind)
 		isSeparate = false
 	}
 
 	return redirect, isSeparate, nil
+}
+
+// confirmSharedData says why the tests can change the data of a server, and asks whether they should run.
+func (r *serviceTests) confirmSharedData(ctx context.Context, server string, reason error, advice i18n.Text) error {
+	r.streams.Notify("The tests of %s can change the data of %s in the lab: %s.", r.service, server, reason)
+	if r.tests.yes {
+		return nil
+	}
+
+	r.streams.Notify("%s", advice)
+	return cli.Confirm(ctx, r.streams, "Run them anyway?")
 }
 
 // createDatabase creates an empty database for the tests on a server. The error says why they cannot have one.
