@@ -53,7 +53,7 @@ print_file_location() {
 # print_origin_filter HOST prints the directives that replace the origins in the pages and scripts of a front end with
 # the address that the browser has used.
 print_origin_filter() {
-	local origins origin address public number types
+	local origins origin address public number types separator
 	local -A seen=()
 	read -ra origins <<<"${page_origins[$1]-}"
 	((${#origins[@]} > 0)) || return 0
@@ -69,7 +69,7 @@ print_origin_filter() {
 		[[ ! ${seen[$address]-} ]] || continue
 		seen[$address]=true
 
-		public=\${public_host}${origin#"$address"}
+		public='${public_host}'${origin#"$address"}
 		public=${public/=/}
 		echo "    sub_filter http://$address http\$secure://$public; sub_filter https://$address http\$secure://$public;"
 		echo "    sub_filter ws://$address ws\$secure://$public; sub_filter wss://$address ws\$secure://$public;"
@@ -81,8 +81,8 @@ print_origin_filter() {
 			# A script may also add the port to its own host name. These are the forms that bundlers give that.
 			number=${address#*:} public=${public#*\}}
 			echo "    sub_filter 'location.hostname}:$number' 'location.host}$public';"
-			for origin in '+"' ' + "' ',"' ', "'; do
-				echo "    sub_filter 'location.hostname$origin:$number' 'location.host$origin$public';"
+			for separator in '+"' ' + "' ',"' ', "'; do
+				echo "    sub_filter 'location.hostname$separator:$number' 'location.host$separator$public';"
 			done
 		fi
 	done

@@ -27,8 +27,9 @@ find_absent_routes() {
 		if [[ ${owners[$route]-} || " ${owners[*]} " == *" $owner "* ]] || ((end < EPOCHSECONDS)); then continue; fi
 		if [[ ! ${hosts_seen[$host]-} && $host != :* ]]; then continue; fi
 
-		hosts_seen[$host]=true
-		servers[$route]=
+		hosts_seen["$host"]=true
+		# shellcheck disable=SC2034 # backends.sh reads it
+		servers["$route"]=
 		absent[$route]=true
 		wait_end=$((end > wait_end ? end : wait_end))
 		echo "$route $end $owner" >>"$file"
