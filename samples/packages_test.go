@@ -44,7 +44,7 @@ func TestSamplesHaveTheBuiltinPackages(t *testing.T) {
 func vendor(t *testing.T, sample string, p *catalogue.Package, lock packages.Lock) {
 	t.Helper()
 	dir := filepath.Join(sample, packages.Dir, p.Name)
-	err := errors.Join(os.RemoveAll(dir), os.CopyFS(dir, p.Files),
+	err := errors.Join(os.RemoveAll(dir), os.CopyFS(dir, p.InstalledFiles()),
 		os.WriteFile(filepath.Join(sample, packages.LockFile), []byte(lock.String()), 0o644))
 	if err != nil {
 		t.Fatal(err)
