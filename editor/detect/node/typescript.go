@@ -36,6 +36,14 @@ func (p *project) sourceCommand() string {
 		return "" // another tool may rewrite the imports
 	}
 
+	runsSource := inFolder(m, p.programCommand(detect.Line("tsx %s", file)))
+	for _, library := range p.withLibraries(m) {
+		if library != m && strings.HasSuffix(library.Main, ".ts") {
+			p.Note(p.Find(library.file, `"main"`), "Node cannot load the source of this library, so tsx runs the program")
+			return runsSource
+		}
+	}
+
 	var imports []detect.Match
 	if m.findDependency("module-alias", "tsconfig-paths") == "" {
 		imports = p.Search(aliasedImport, ".ts")
@@ -53,7 +61,7 @@ func (p *project) sourceCommand() string {
 	}
 
 	p.Note(imports[at].At, "Node cannot resolve this import in the result of tsc, so tsx runs the source")
-	return inFolder(m, p.programCommand(detect.Line("tsx %s", file)))
+	return runsSource
 }
 
 // nestEntryLink returns the line that puts the main file of NestJS where its template expects it, or "" if it is sure
