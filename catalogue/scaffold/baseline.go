@@ -219,6 +219,10 @@ func (b baseline) withOptions(root string, o InitOptions) (baseline, error) {
 		b.chooseApps(o.Apps)
 	}
 
+	if len(o.Apps) > 1 && o.Balancer == "" && b.Balancer == compose.NoBalancer {
+		b.Balancer = compose.ProposeBalancer // the parts need one address
+	}
+
 	for _, file := range o.From {
 		if file == "-" {
 			return b, i18n.Errorf("--from needs a file, because init reads it again when the project changes")

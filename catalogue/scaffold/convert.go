@@ -130,7 +130,13 @@ func (b baseline) convert(ctx context.Context, root string, source compose.Sourc
 	}
 
 	if !d.hasRun && !choseComposeFile {
-		d.notePartsWithoutService(ctx, app)
+		source.FrontEnds = d.findMissingParts(ctx, app)
+	}
+
+	if len(source.FrontEnds) > 0 {
+		if app, err = compose.ReadFrom(ctx, source, b.Name); err != nil {
+			return nil, err
+		}
 	}
 
 	for _, f := range d.leftOut {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -108,17 +107,22 @@ func (d *detection) findParts(ctx context.Context, dockerfile string) (programs 
 	}
 
 	d.leftOut = layout.Findings
-	root, err := filepath.Abs(d.root)
 	for _, p := range layout.Parts {
-		program := &compose.Program{Description: p.Description, Project: p.Project, Part: p.Part}
-		if p.Dockerfile != "" {
-			program.Dockerfile = filepath.Join(root, filepath.FromSlash(p.Dockerfile))
-		}
-
-		programs = append(programs, program)
+		programs = append(programs, d.programOf(p))
 	}
 
-	return programs, err
+	return programs, nil
+}
+
+// programOf returns a part as the conversion takes it.
+func (d *detection) programOf(p parts.Part) *compose.Program {
+	program := &compose.Program{Description: p.Description, Project: p.Project, Part: p.Part}
+	if p.Dockerfile != "" {
+		// If the working directory is unknown, the conversion fails before it reads the file.
+		program.Dockerfile, _ = filepath.Abs(filepath.Join(d.root, filepath.FromSlash(p.Dockerfile)))
+	}
+
+	return program
 }
 
 // findBuilt implements compose.Source.Built.
@@ -162,40 +166,6 @@ func (d *detection) findProgram(dockerfile string) (p *compose.Program, err erro
 	}
 
 	return p, err
-}
-
-// notePartsWithoutService finds the parts that no service of a Compose file builds or mounts. Projects often leave it
-// to their developers to start the front end.
-func (d *detection) notePartsWithoutService(ctx context.Context, app *compose.Application) {
-	var used []string
-	for _, s := range app.Services {
-		if s.Build != "" {
-			used = append(used, path.Clean(s.Build))
-		}
-
-		for _, mount := range s.Mounts {
-			source, _, _ := strings.Cut(mount, ":")
-			used = append(used, path.Clean(source))
-		}
-	}
-
-	if len(used) == 0 || slices.Contains(used, ".") || d.listFiles(ctx, "") != nil {
-		return
-	}
-
-	folders := parts.Folders(d.repository(""))
-	for _, folder := range folders {
-		isUsed := slices.ContainsFunc(used, func(dir string) bool {
-			return strings.HasPrefix(folder+"/", dir+"/") || strings.HasPrefix(dir, folder+"/")
-		})
-		if isUsed || folder == "." {
-			continue
-		}
-
-		d.leftOut = append(d.leftOut, detect.Finding{At: detect.Place{File: folder + "/"}, Urgent: true, Text: i18n.Textf(
-			"not started: %s has no service for it; add one there, or run all parts without that file: %s",
-			app.Sources[0], "roboconf init --app "+strings.Join(folders, " --app "))})
-	}
 }
 
 // IsPart reports whether a folder, relative to a project, is one of several parts of that project.

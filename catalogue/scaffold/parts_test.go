@@ -93,23 +93,48 @@ func TestAddedProgramIsNoPart(t *testing.T) {
 	}
 }
 
-func TestPartThatTheComposeFileLacks(t *testing.T) {
+func TestPartsThatTheComposeFileLacks(t *testing.T) {
 	content := twoServers(files{
-		"compose.yaml":   "services:\n  api: {build: api}\n  ws: {build: ws}\n",
-		"api/Dockerfile": "FROM node\nEXPOSE 3000\n",
-		"ws/Dockerfile":  "FROM node\nEXPOSE 3001\n",
+		"compose.yaml":            "services:\n  api: {build: api, ports: ['5000:3000'], environment: {MODE: own}}\n",
+		"api/Dockerfile":          "FROM node\nEXPOSE 3000\n",
+		"frontend/vite.config.js": `export default {server: {proxy: {"/api": "http://localhost:5000"}}}`,
 	})
 	p := initProject(t, content, InitOptions{})
 
-	want := "frontend/: not started: compose.yaml has no service for it; add one there, " +
-		"or run all parts without that file: roboconf init --app api --app frontend --app ws"
-	if report := p.report(InitOptions{}); !strings.Contains(report, want) {
-		t.Errorf("the report is:\n%s", report)
-	}
+	p.wantText("roboconf/graph/Frontend/recipe.properties", "build = frontend\n")
+	p.wantText("roboconf/graph/Api/recipe.properties", "env.MODE = own\n", "web = 3000\n")
+	p.wantText(mainGraph, `paths = "/ /api"`, `direct_ports = "5000"`, `pages = "static"`)
+	p.wantInReport(InitOptions{}, "ws/: not started: compose.yaml has no service for it; add one there, "+
+		"or run all parts without that file: roboconf init --app api --app frontend --app ws")
 
 	p.init(InitOptions{Apps: []string{"api", "frontend", "ws"}})
-	p.wantText("roboconf/graph/Frontend/recipe.properties", "build = frontend\n")
+	p.wantText("roboconf/graph/Ws/recipe.properties", "build = ws\n")
 	p.wantText("roboconf/graph/Api/recipe.properties", "build = api\n", "DATABASE_URL")
+}
+
+func TestComposeFileThatOnlyPullsImages(t *testing.T) {
+	p := initProject(t, twoServers(files{"compose.yaml": "services:\n  shop: {image: acme/shop}\n"}), InitOptions{})
+	p.wantInReport(InitOptions{}, "compose.yaml only pulls images, so your code does not run; "+
+		"to run it instead: roboconf init --app api --app frontend --app ws")
+
+	p.init(InitOptions{Apps: []string{"api", "frontend"}})
+	p.wantText(mainGraph, "children: Nginx;", `pages = "static"`)
+}
+
+func TestPartsWaitForTheMigrationToolOfTheComposeFile(t *testing.T) {
+	p := initProject(t, twoServers(files{
+		"api/migrations/1_notes.up.sql": "CREATE TABLE notes (id int);",
+		"compose.yaml": `services:
+  db: {image: "postgres:17", environment: {POSTGRES_PASSWORD: a}}
+  migrate: {image: "migrate/migrate:v4", depends_on: [db], volumes: ["./api/migrations:/migrations"]}
+  metrics: {image: prom/prometheus, volumes: ["./metrics:/etc/prometheus"]}
+`,
+	}), InitOptions{})
+
+	p.wantText("roboconf/graph/Migrate/recipe.properties", "job = true")
+	if graph := p.snapshot()[mainGraph]; strings.Count(graph, "Migrate.ip") != 2 || strings.Contains(graph, "ApiRelease") {
+		t.Errorf("both servers must wait for the tool, and for no job of their own:\n%s", graph)
+	}
 }
 
 func TestDockerfileThatBuildsAllPartsGetsTheirDatabase(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -13,6 +14,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/services"
 )
 
 // Binding connects the program to a service that it needs.
@@ -121,7 +123,7 @@ func (c *conversion) hasOnlyServers() bool {
 			return v.Type == types.VolumeTypeBind
 		})
 		isServer := c.providedService(s) != ""
-		mayBeProgram := !isServer && (mountsCode || !isDeveloperTool(c.resolveVariables(s.Image)))
+		mayBeProgram := !isServer && !c.isInfrastructure(s) && (mountsCode || !isDeveloperTool(c.resolveVariables(s.Image)))
 		if s.Build != nil || mayBeProgram {
 			return false
 		}
@@ -132,8 +134,14 @@ func (c *conversion) hasOnlyServers() bool {
 	return hasServer
 }
 
-// addMissingProgram adds the project's programs if the Compose files contain only their servers, as is common.
+// addMissingProgram adds the project's programs if the Compose files contain only their servers, as is common, and
+// otherwise Source.FrontEnds.
 func (c *conversion) addMissingProgram() error {
+	if len(c.source.FrontEnds) > 0 {
+		c.callable = c.publishedServers()
+		return c.addPrograms(c.source.FrontEnds)
+	}
+
 	if !c.hasOnlyServers() || c.source.Describe == nil {
 		return nil
 	}
@@ -151,7 +159,21 @@ func (c *conversion) addMissingProgram() error {
 		return i18n.Errorf("%w; to run only its servers: roboconf init --from %s", err, c.app.Sources[0])
 	}
 
-	return c.addPrograms(programs)
+	return c.addProgramsAfterTool(programs)
+}
+
+// infrastructureImage matches the images of other products that projects run for their program.
+var infrastructureImage = regexp.MustCompile(`(^|/|-)(keycloak|localstack|azurite|dynamodb|minio|mc|kafka|zookeeper|` +
+	`prometheus|grafana|loki|tempo|jaegertracing|zipkin|opentelemetry|kibana|temporalio|ollama|qdrant|flower|pgweb|` +
+	`pgadmin4|phpmyadmin|adminer|commander|mssql|pgbouncer)($|[/:@-])`)
+
+// isInfrastructure reports whether a service runs a known product, so that it is not the project's program, whatever it
+// mounts.
+func (c *conversion) isInfrastructure(s types.ServiceConfig) bool {
+	name := c.resolveVariables(s.Image)
+	isKnown := infrastructureImage.MatchString(name) || services.KindOf("", name) != ""
+
+	return c.isMigrationTool(s) || (isKnown && !c.source.EarlierModel)
 }
 
 // isDeveloperTool reports whether an image is a tool that developers commonly run beside their servers.

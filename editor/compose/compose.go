@@ -17,6 +17,7 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
+	"github.com/roboconf/workbench/editor/detect/routes"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/model/image"
@@ -77,6 +78,8 @@ type Source struct {
 	// Built returns the code in a folder below Root from which a Compose file builds a service. Only the role of its
 	// description is used. If Built is nil, the services get no routes.
 	Built func(dir string) *Program
+	// FrontEnds lists the parts that are added to the services of the Compose files, because none of these runs them.
+	FrontEnds []*Program
 	// PrefersParts means that the user has chosen parts. Compose files that describe more than servers are then not used.
 	PrefersParts bool
 	// Shared generates ProgramComponent even if the program needs no service.
@@ -276,6 +279,9 @@ type conversion struct {
 	programs   []*program // empty if the Compose files describe everything
 	app        *Application
 	refusalErr error // the first setting that Compose would refuse when starting a service
+	// callable lists the servers of the Compose files that Source.FrontEnds may call, and called has their routes.
+	callable []*routes.Part
+	called   []*routes.Backend
 	// directPorts lists the ports that the balancer publishes in place of the servers behind it.
 	directPorts []types.ServicePortConfig
 	// agentTemplates holds the values of variables in which the conversion itself has written {{name}}.

@@ -23,7 +23,7 @@ type Route struct {
 // services are added, because it changes their variables, ports and findings.
 func (c *conversion) findRoutes() {
 	web := slices.DeleteFunc(slices.Clone(c.programs), func(p *program) bool { return p.Role() == detect.Background })
-	if len(web) < 2 {
+	if len(web)+len(c.callable) < 2 {
 		return
 	}
 
@@ -43,7 +43,10 @@ func (c *conversion) findRoutes() {
 		})
 	}
 
-	for n, backend := range routes.Find(parts) {
+	backends := routes.Find(slices.Concat(c.callable, parts))
+	c.called = backends[:len(c.callable)]
+
+	for n, backend := range backends[len(c.callable):] {
 		p := c.programs[n]
 		p.routes = backend
 		if hasFixedPort := !p.isGenerated() || p.Project.Port != 0; hasFixedPort {
@@ -59,6 +62,10 @@ func (c *conversion) findRoutes() {
 
 // balanceParts puts the web services of all programs behind one balancer, and reports whether they have routes.
 func (c *conversion) balanceParts() bool {
+	for n, backend := range c.called {
+		c.routePublished(c.callable[n], backend)
+	}
+
 	var entry *program
 	for _, p := range c.programs {
 		if p.routes == nil || p.web == "" {

@@ -46,12 +46,38 @@ func (c *conversion) routeServices() bool {
 	return false
 }
 
+// publishedServers returns the servers that the Compose files build and publish. It works before the services are named.
+func (c *conversion) publishedServers() []*routes.Part {
+	var all []*service
+	for _, name := range sortedKeys(c.project.Services) {
+		s := c.project.Services[name]
+		all = append(all, &service{ServiceConfig: s, replicas: s.GetScale()})
+	}
+
+	return slices.DeleteFunc(c.describeBuilt(c.published(all)), func(p *routes.Part) bool {
+		return p.Description.Role() != detect.Server
+	})
+}
+
 // publishedParts returns the services that the project builds and that publish one port, if there are several.
-func (c *conversion) publishedParts() (parts []*routes.Part) {
-	published := slices.DeleteFunc(slices.Clone(c.services), func(s *service) bool {
+func (c *conversion) publishedParts() []*routes.Part {
+	published := c.published(c.services)
+	if len(published) < 2 {
+		return nil
+	}
+
+	return c.describeBuilt(published)
+}
+
+func (c *conversion) published(all []*service) []*service {
+	return slices.DeleteFunc(slices.Clone(all), func(s *service) bool {
 		return s.Build == nil || !s.isPlain() || !c.hasOneHostPort(s.ServiceConfig)
 	})
-	if len(published) < 2 || c.source.Built == nil || c.source.EarlierModel {
+}
+
+// describeBuilt returns the code of those services that are built from a folder of the project.
+func (c *conversion) describeBuilt(published []*service) (parts []*routes.Part) {
+	if c.source.Built == nil || c.source.EarlierModel {
 		return nil
 	}
 
@@ -124,28 +150,30 @@ func calledServers(frontEnd *routes.Part, parts []*routes.Part) (servers []*rout
 func (c *conversion) balanceServices(frontEnd *routes.Part, servers []*routes.Part) {
 	parts := append(slices.Clone(servers), frontEnd)
 	for n, backend := range routes.Find(parts) {
-		p := parts[n]
-		backend.DirectPorts = nil
-
-		if p != frontEnd {
-			backend.DirectPorts = []uint16{p.Published}
-
-			port := c.findService(p.Service).Ports[0]
-			port.Target = uint32(p.Published)
-			c.directPorts = append(c.directPorts, port)
-		}
-
-		c.app.Routes = append(c.app.Routes, Route{Service: p.Service, Backend: *backend})
-	}
-
-	for _, p := range parts {
-		for _, f := range p.Project.Findings {
-			c.noteAt(c.positionIn(p, f.At), p.Service, fateOf(f), "", "%s", f.Text)
-		}
+		c.routePublished(parts[n], backend)
 	}
 
 	c.app.Balancer = Nginx
 	c.app.Balanced = frontEnd.Service
+}
+
+// routePublished puts a service of the Compose files behind the balancer. A server keeps its published port there.
+func (c *conversion) routePublished(p *routes.Part, backend *routes.Backend) {
+	backend.DirectPorts = nil
+
+	if p.Description.Role() == detect.Server {
+		backend.DirectPorts = []uint16{p.Published}
+
+		port := c.project.Services[p.Service].Ports[0]
+		port.Target = uint32(p.Published)
+		c.directPorts = append(c.directPorts, port)
+	}
+
+	c.app.Routes = append(c.app.Routes, Route{Service: p.Service, Backend: *backend})
+
+	for _, f := range p.Project.Findings {
+		c.noteAt(c.positionIn(p, f.At), p.Service, fateOf(f), "", "%s", f.Text)
+	}
 }
 
 // positionIn returns the position of a place in the code of a service. A place without a file is in the Compose file.
