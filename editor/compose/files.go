@@ -128,7 +128,29 @@ func (c *conversion) missingEnvAdvice(file string) i18n.Text {
 	if sample := findEnvSample(file); sample != "" {
 		return i18n.Textf("create it from the sample: cp %s %s", c.lines.displayName(sample), c.lines.displayName(file))
 	}
+
+	if sample := findNestedEnvSample(file); sample != "" {
+		return i18n.Textf("create it; %s may serve as a sample", c.lines.displayName(sample))
+	}
+
 	return "create it"
+}
+
+// findNestedEnvSample returns the first sample for a file of the same name in a folder beside a missing env file, or "".
+func findNestedEnvSample(file string) string {
+	dir, name := filepath.Split(file)
+	entries, _ := os.ReadDir(dir) // a folder that cannot be read offers no sample
+	for _, entry := range entries {
+		if !entry.IsDir() || strings.HasPrefix(entry.Name(), ".") {
+			continue
+		}
+
+		if sample := findEnvSample(filepath.Join(dir, entry.Name(), name)); sample != "" {
+			return sample
+		}
+	}
+
+	return ""
 }
 
 // addEnvSample records the sample of a missing env file, if only the lab reads that file.
@@ -189,7 +211,7 @@ const resolvedNowNote i18n.Text = "the model stores the current value of its var
 // their current values.
 func (c *conversion) noteVariables() {
 	advice := i18n.Text("set it in .env or in the shell")
-	if file := filepath.Join(c.dir, ".env"); !isFile(file) && findEnvSample(file) != "" {
+	if file := filepath.Join(c.dir, ".env"); !isFile(file) && findEnvSample(file)+findNestedEnvSample(file) != "" {
 		advice = i18n.Textf(".env is missing, %s", c.missingEnvAdvice(file))
 		if len(c.missingVars) > 0 {
 			c.addEnvSample(file)
