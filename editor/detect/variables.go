@@ -142,8 +142,16 @@ func (d *Description) Bindings(p *Project, s Service) map[string]string {
 		maps.Copy(variables, p.connectionVariables())
 	}
 
+	// Flask-Limiter's default, memory://, counts the requests of each process separately.
+	for _, name := range []string{"RATELIMIT_STORAGE_URI", "RATELIMIT_STORAGE_URL"} {
+		if s == Redis && !p.EarlierModel && p.readsVariable(name) {
+			variables[name] = url
+		}
+	}
+
 	variables[urls[0]] = url
 	maps.Copy(variables, d.Variables[s])
+	p.keepSchemes(s, variables, d.Variables[s][urls[0]] != "")
 	maps.DeleteFunc(variables, func(_, value string) bool { return value == "" })
 
 	return variables
