@@ -191,6 +191,9 @@ func (p *project) checkCommands(lines []string, commands []command) {
 		switch at := p.Find(c.pkg.file, c.String()); {
 		case developmentServer.MatchString(c.String()):
 			p.Note(at, "%q is meant for development; start the result of the build instead", c)
+		case p.runsDevelopmentServerInParallel(c):
+			p.Warn(p.Find(c.pkg.file, c.words[0]), "%s runs a development server beside other commands, but a service "+
+				"has only one port; add a script \"start\" that runs the built server, and let that serve the pages", c.words[0])
 		case daemonizes.MatchString(c.String()) && !slices.Contains(c.words, "--no-daemon"):
 			p.Warn(at, "%q goes to the background and ends; start the program with node", c)
 		case c.words[0] == "bun" || c.words[0] == "deno":
@@ -208,6 +211,31 @@ func (p *project) checkCommands(lines []string, commands []command) {
 				"with Plug'n'Play, only Yarn finds the packages; write: yarn %s", line)
 		}
 	}
+}
+
+// runsDevelopmentServerInParallel reports whether a command runs several others at once, and one of them is a
+// development server.
+func (p *project) runsDevelopmentServerInParallel(c command) bool {
+	if !slices.Contains([]string{"concurrently", "run-p", "npm-run-all"}, c.words[0]) {
+		return false
+	}
+
+	// The words have lost their quotes, so each may be the name of a script, or the start of a command.
+	for n, word := range c.words {
+		pair := strings.Join(c.words[n:min(n+2, len(c.words))], " ")
+		if developmentServer.MatchString(pair) || (word == "vite" && pair != "vite build") {
+			return true
+		}
+
+		for name, script := range c.pkg.Scripts { // the order does not matter
+			isNamed, _ := path.Match(strings.TrimPrefix(word, "npm:"), name) // a malformed pattern matches nothing
+			if isNamed && anyCommandMatches(p.expandCommands(c.pkg, script), developmentServer) {
+				return true
+			}
+		}
+	}
+
+	return false
 }
 
 // nestedInstallations returns the commands that install the packages in subfolders, if the build of the root runs their

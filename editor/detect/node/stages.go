@@ -45,12 +45,41 @@ func (p *project) newStage(name string, installs bool, steps ...detect.Step) det
 		detect.Path(dirs...),
 		detect.Env(slices.Concat(p.manager.envVariables(), p.framework.buildVariables)...),
 		detect.If(installs && p.Has("turbo.json"), detect.Env("TURBO_TELEMETRY_DISABLED", "1")),
+		detect.If(installs, detect.Env(p.skippedDownloads()...)),
 		detect.If(len(global) > 0, detect.Run(
 			detect.Line("npm install --global --prefix ~/.local"+strings.Repeat(" %s", len(global)), global...),
 			"rm -rf ~/.npm")),
 	}, steps...)
 
 	return s
+}
+
+// browserDownloads lists the tools that download a browser when they are installed, and the setting that prevents it.
+var browserDownloads = []struct {
+	packages    []string
+	name, value string
+}{
+	{[]string{"cypress"}, "CYPRESS_INSTALL_BINARY", "0"},
+	{[]string{"puppeteer"}, "PUPPETEER_SKIP_DOWNLOAD", "true"},
+	{[]string{"playwright", "playwright-chromium", "@playwright/test"}, "PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1"},
+}
+
+// skippedDownloads returns the variables that keep devDependencies from downloading browsers, as alternating names and
+// values.
+func (p *project) skippedDownloads() (variables []string) {
+	if p.EarlierModel {
+		return nil
+	}
+
+	for _, download := range browserDownloads {
+		lists := func(m *manifest) bool { return m.findDependency(download.packages...) != "" }
+		runs := func(m *manifest) bool { return m.findRuntimeDependency(download.packages...) != "" }
+		if slices.ContainsFunc(p.allPackages(), lists) && !slices.ContainsFunc(p.allPackages(), runs) {
+			variables = append(variables, download.name, download.value)
+		}
+	}
+
+	return variables
 }
 
 // buildSteps returns the steps that copy the source, and run the deferred hooks and the given lines.
