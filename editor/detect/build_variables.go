@@ -154,6 +154,10 @@ func (p *Project) placeholders(d *Description, reads []Variable, addresses map[s
 		switch {
 		case image.IsPublic(v.Name) || systemSetting.MatchString(v.Name) || d.setsInImage(v.Name):
 			continue
+		case v.inlined && v.Required && p.isLocalRedisURL(d, v.Name):
+			value = localRedisURL
+			isReal = true
+			p.Note(v.At, "the build writes %s into the image, so it is always %s, without a password", v.Name, value)
 		case addresses[v.Name] != "":
 			value = addresses[v.Name]
 		case isMissing && addressName.MatchString(v.Name):
@@ -172,6 +176,9 @@ func (p *Project) placeholders(d *Description, reads []Variable, addresses map[s
 			values[v.Name] = value
 		} else if v.Required || !isMissing { // the program would keep a placeholder, and that protects nothing
 			p.warnOfInlined(v)
+
+			// Setting the variable would not help.
+			d.Missing = slices.DeleteFunc(d.Missing, func(other Variable) bool { return other.Name == v.Name })
 		}
 	}
 

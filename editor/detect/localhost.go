@@ -75,6 +75,11 @@ func (p *Project) findLocalServers(d *Description) {
 
 		if l == nil && !slices.ContainsFunc(urls, p.readsVariable) {
 			p.warnOfRemoteServer(need.Service)
+			p.warnOfSeedList(need.Service)
+		}
+
+		if l == nil && need.Service == Redis {
+			l = p.findInlinedAddress(d, urls)
 		}
 
 		if need.Service == MongoDB && d.LegacyMongoDB {
@@ -83,6 +88,47 @@ func (p *Project) findLocalServers(d *Description) {
 		}
 
 		d.Needs[n].Local = l
+	}
+}
+
+// localRedisURL is the address at which a program reaches a Redis that it expects on its own machine.
+const localRedisURL = "redis://127.0.0.1:6379"
+
+// findInlinedAddress returns a server on localhost if the build writes one of the variables into the program, because
+// that address is the same in every environment and has no password. Otherwise it returns nil.
+func (p *Project) findInlinedAddress(d *Description, urls []string) *Local {
+	if p.EarlierModel || p.hasOwnImage {
+		return nil
+	}
+
+	for _, v := range p.variableReads(d) {
+		if v.inlined && v.Required && slices.Contains(urls, v.Name) {
+			return &Local{At: v.At}
+		}
+	}
+
+	return nil
+}
+
+// isLocalRedisURL reports whether a variable holds the URL of a Redis that the program reaches at localRedisURL.
+func (p *Project) isLocalRedisURL(d *Description, name string) bool {
+	return slices.ContainsFunc(d.Needs, func(n Need) bool {
+		return n.Service == Redis && n.Local != nil && n.Local.Port == 0 && d.Bindings(p, Redis)[name] == "{url}"
+	})
+}
+
+// composedSeedList matches the start of a mongodb+srv URL whose rest the code fills in.
+var composedSeedList = regexp.MustCompile(`mongodb\+srv://(?:[\w.:@-]*(?:[$#]?\{|%[sv(])|[\w.:@-]*["']\s*\+)`)
+
+// warnOfSeedList adds a finding if the code builds a mongodb+srv URL, which needs the DNS records of a hosted cluster.
+func (p *Project) warnOfSeedList(s Service) {
+	if s != MongoDB {
+		return
+	}
+
+	if found := p.searchHardCoded(composedSeedList); len(found) > 0 {
+		p.Warn(found[0].At, "mongodb+srv:// only reaches a hosted cluster, and not the program's own MongoDB; "+
+			"read the whole address from the variable %s here", s.URLVariable())
 	}
 }
 

@@ -55,12 +55,23 @@ func (p *project) prismaSchema() (*manifest, string) {
 	return nil, ""
 }
 
+// bundlingFrameworks bundle their server, so their projects often list its libraries as devDependencies.
+var bundlingFrameworks = []string{"SvelteKit", "Nuxt", "Astro", "Nitro", "TanStack Start"}
+
+// findServerDependency returns the first of the names that the server may use from a package, or "".
+func (p *project) findServerDependency(m *manifest, names ...string) string {
+	if m == p.app && !p.EarlierModel && slices.Contains(bundlingFrameworks, p.framework.name) {
+		return m.findDependency(names...)
+	}
+	return m.findRuntimeDependency(names...)
+}
+
 // proposeServices proposes the services that the drivers suggest.
 func (p *project) proposeServices(d *detect.Description) {
-	embedded := p.app.findRuntimeDependency("sqlite3", "better-sqlite3") != ""
+	embedded := p.findServerDependency(p.app, "sqlite3", "better-sqlite3") != ""
 	for _, driver := range drivers {
 		for _, m := range p.runtimePackages() {
-			if name := m.findRuntimeDependency(driver.packages...); name != "" {
+			if name := p.findServerDependency(m, driver.packages...); name != "" {
 				need := detect.Need{Service: driver.service, Driver: name, At: p.lineOf(m, name)}
 				d.NeedOneDatabase(need, embedded)
 			}
