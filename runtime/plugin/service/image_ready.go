@@ -23,6 +23,9 @@ const (
 	// maxBusyTime is the age at which a program without ports counts as started although it still uses the CPU. On a
 	// small or loaded machine, a worker may load its libraries for many seconds before it fails.
 	maxBusyTime = 30 * time.Second
+	// maxShutdownTime is how long a program without ports may take to exit after it has printed an exception. Celery, for
+	// example, is idle while it waits for its pool to stop.
+	maxShutdownTime = 5 * time.Second
 	// minListenTime is how long a program without a health check has to listen before it counts as ready. Many programs
 	// connect to their database only after they listen, and exit if that fails.
 	minListenTime = time.Second
@@ -54,6 +57,13 @@ type observation struct {
 
 // isQuiet reports whether the program has neither printed nor computed for so long that it is no longer starting.
 func (o observation) isQuiet() bool { return min(o.silence, o.idle) >= wrongPortTimeout }
+
+// isWorkerStarting reports whether a program without ports may still fail to start.
+func (o observation) isWorkerStarting() bool {
+	mayBeExiting := o.printedException && o.silence < maxShutdownTime
+
+	return o.age < minAliveTime || (o.age < maxBusyTime && (o.idle < minIdleTime || mayBeExiting))
+}
 
 // readiness decides from observations whether the program of an image is ready. It does no I/O.
 type readiness struct {
@@ -192,7 +202,7 @@ func (r *readiness) evaluate(o observation) (agent.ServiceState, error) {
 		return 0, r.portError(o)
 	case len(p.Ports) > 0 && !r.wasReady && o.age-r.closedAge < minListenTime:
 		return 0, nil
-	case len(p.Ports) == 0 && !r.wasReady && (o.age < minAliveTime || (o.idle < minIdleTime && o.age < maxBusyTime)):
+	case len(p.Ports) == 0 && !r.wasReady && o.isWorkerStarting():
 		return 0, nil
 	}
 
@@ -293,9 +303,10 @@ func (svc *service) monitorImage(ctx context.Context) {
 			o.reachable = svc.web.currentRoute().err == nil
 		}
 
+		isIdleWorker := len(r.program.Ports) == 0 && o.idle >= minIdleTime
 		if o.reachable {
 			svc.web.listened.Store(true)
-		} else if !r.wasReady && o.age >= wrongPortTimeout && printed != searched {
+		} else if !r.wasReady && (o.age >= wrongPortTimeout || isIdleWorker) && printed != searched {
 			searched = printed
 			printedException = svc.findCause(0).Kind >= cause.Exception
 		}

@@ -16,6 +16,7 @@ const never = 24 * time.Hour
 type behaviour struct {
 	listens, healthy, idle, silent time.Duration
 	elsewhere                      []string
+	printsException                bool
 }
 
 // firstState follows a program in steps of 100 ms, and returns its first state with the time and the reason.
@@ -23,6 +24,7 @@ func firstState(p program.Program, b behaviour) string {
 	r := readiness{program: p, timeout: startTimeout}
 	for age := time.Duration(0); age < time.Hour; age += 100 * time.Millisecond {
 		o := observation{age: age, silence: max(0, age-b.silent), idle: max(0, age-b.idle), reachable: age >= b.listens}
+		o.printedException = b.printsException
 		if !o.reachable {
 			o.otherAddresses = b.elsewhere
 		}
@@ -66,7 +68,13 @@ func TestReadinessOfAnImage(t *testing.T) {
 		"a worker that loads":    {program.Program{}, behaviour{listens: never, idle: 2 * s}, "ready after 2.2s"},
 		"a worker that computes": {program.Program{}, behaviour{listens: never, idle: never}, "ready after 30s"},
 		"a worker that is slow":  {program.Program{}, behaviour{listens: never, idle: 12 * s}, "ready after 12.2s"},
-		"a server":               {program.Program{Ports: ports}, behaviour{listens: 3 * s}, "ready after 3.9s"},
+		"a worker that may be exiting": {
+			program.Program{}, behaviour{listens: never, idle: s, silent: s, printsException: true}, "ready after 6s",
+		},
+		"a worker that keeps printing exceptions": {
+			program.Program{}, behaviour{listens: never, silent: never, printsException: true}, "ready after 30s",
+		},
+		"a server": {program.Program{Ports: ports}, behaviour{listens: 3 * s}, "ready after 3.9s"},
 		"a server that installs": {
 			program.Program{Ports: ports}, behaviour{listens: 600 * s, silent: 590 * s}, "ready after 10m0.9s",
 		},
