@@ -21,36 +21,36 @@ import (
 // give the same Dockerfile when its files are saved with CRLF and a byte order mark, or as UTF-16. Lines "app: NAME"
 // and "start: COMMAND" in the comment of the archive are the user's choices.
 func Run(t *testing.T, languages ...detect.Language) {
-	files, _ := filepath.Glob("testdata/*.txtar")
-	if len(files) == 0 {
-		t.Fatal("testdata has no project")
-	}
+	forEachArchive(t, "testdata", func(t *testing.T, name string, archive *txtar.Archive) {
+		dockerfile, rest := describeArchive(languages, archive, func(text string) []byte { return []byte(text) })
+		golden.Equal(t, name+".golden", []byte(dockerfile+rest))
 
-	for _, file := range files {
-		name := strings.TrimSuffix(filepath.Base(file), ".txtar")
-		t.Run(name, func(t *testing.T) {
-			archive, err := txtar.ParseFile(file)
-			if err != nil {
-				t.Fatal(err)
+		for form, save := range map[string]func(string) []byte{"CRLF and a mark": asWindows, "UTF-16": asUTF16} {
+			if got, rest := describeArchive(languages, archive, save); got != dockerfile {
+				t.Errorf("with %s, the result is:\n%s%s", form, got, rest)
 			}
-
-			dockerfile, rest := describeArchive(languages, archive, func(text string) []byte { return []byte(text) })
-			golden.Equal(t, name+".golden", []byte(dockerfile+rest))
-			for form, save := range map[string]func(string) []byte{"CRLF and a mark": asWindows, "UTF-16": asUTF16} {
-				if got, rest := describeArchive(languages, archive, save); got != dockerfile {
-					t.Errorf("with %s, the result is:\n%s%s", form, got, rest)
-				}
-			}
-		})
-	}
+		}
+	})
 }
 
 // RunDevelopment describes each project testdata/development/NAME.txtar, and compares its development mode and its
 // tests with NAME.golden in that folder.
 func RunDevelopment(t *testing.T, languages ...detect.Language) {
-	files, _ := filepath.Glob("testdata/development/*.txtar")
+	forEachArchive(t, "testdata/development", func(t *testing.T, name string, archive *txtar.Archive) {
+		d, err := detect.Describe(languages, projectOf(archive, func(text string) []byte { return []byte(text) }))
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		golden.Equal(t, "development/"+name+".golden", []byte(describeDevelopment(t, d)))
+	})
+}
+
+// forEachArchive runs a subtest for each file NAME.txtar in a folder.
+func forEachArchive(t *testing.T, dir string, test func(t *testing.T, name string, archive *txtar.Archive)) {
+	files, _ := filepath.Glob(dir + "/*.txtar")
 	if len(files) == 0 {
-		t.Fatal("testdata/development has no project")
+		t.Fatalf("%s has no project", dir)
 	}
 
 	for _, file := range files {
@@ -61,12 +61,7 @@ func RunDevelopment(t *testing.T, languages ...detect.Language) {
 				t.Fatal(err)
 			}
 
-			d, err := detect.Describe(languages, projectOf(archive, func(text string) []byte { return []byte(text) }))
-			if err != nil {
-				t.Fatal(err)
-			}
-
-			golden.Equal(t, "development/"+name+".golden", []byte(describeDevelopment(t, d)))
+			test(t, name, archive)
 		})
 	}
 }
