@@ -97,6 +97,13 @@ func TestBuildsAcceptWhatDevelopmentAccepts(t *testing.T) {
 		{locked(`, "node_modules/b": {"version": "19.0.0"}`), []string{"npm ci --legacy-peer-deps"}},
 		{locked(""), []string{"npm ci --legacy-peer-deps"}},
 		{locked(`, "node_modules/b": {"version": "19.0.0"}, "node_modules/c": {"peer": true}`), []string{"npm ci --force"}},
+		{locked(`, "node_modules/c": {"peer": true}`), []string{"npm install --force", "lacks the indirect dependency b"}},
+		{locked(`, "node_modules/b": {"version": "18.3.1", "dependencies": {"c": "1"}}`), []string{
+			"npm install --no-audit", "lacks the indirect dependency c",
+		}},
+		{locked(`, "node_modules/b": {"version": "18.3.1", "dependencies": {"c": "1"}, "bundleDependencies": ["c"]}`), []string{
+			"npm ci --no-audit", "!lacks",
+		}},
 	} {
 		b := describeBuild(t, detect.Choices{}, c.files)
 		expectParts(t, b.dockerfile+b.findings, c.want...)

@@ -102,8 +102,9 @@ func (p *project) chooseManager() packageManager {
 		m.installSpec = string(chosen) + "@" + wanted
 	}
 
-	m.frozen = m.lockFile != "" && p.checkLockFile(m)
-	m.peerOption = p.peerOption(m)
+	packages := p.readLockedPackages(m)
+	m.frozen = m.lockFile != "" && p.checkLockFile(m) && p.checkIndirectDependencies(m, packages)
+	m.peerOption = p.peerOption(packages)
 
 	return m
 }
