@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -109,9 +110,32 @@ func (d *detection) findParts(ctx context.Context, dockerfile string) (programs 
 	d.leftOut = layout.Findings
 	for _, p := range layout.Parts {
 		programs = append(programs, d.programOf(p))
+		d.noteComposeFileOf(p)
 	}
 
 	return programs, nil
+}
+
+// noteComposeFileOf tells the user about a Compose file in the folder of a part, which the model does not follow. If
+// the root has a Compose file too, that one decides what is used.
+func (d *detection) noteComposeFileOf(p parts.Part) {
+	name := findComposeFile(filepath.Join(d.root, filepath.FromSlash(p.Folder)))
+	if name == "" || findComposeFile(d.root) != "" {
+		return
+	}
+
+	file := path.Join(p.Folder, name)
+	d.leftOut = append(d.leftOut, detect.Finding{At: detect.Place{File: file}, Text: i18n.Textf(
+		"not used, so a service that only this file has does not start; to use it, write include: [%s] into a "+
+			"compose.yaml at the top of the project, and run: roboconf init --reset", file)})
+}
+
+// findComposeFile returns the name of the usual Compose file in a folder, or "" if there is none.
+func findComposeFile(dir string) string {
+	if name := compose.FindUsual(dir); !compose.IsDockerfile(name) {
+		return name
+	}
+	return ""
 }
 
 // programOf returns a part as the conversion takes it.

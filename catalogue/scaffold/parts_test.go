@@ -64,6 +64,23 @@ func TestPartsShareDatabaseAndSecretsButNotVolumes(t *testing.T) {
 	}
 }
 
+func TestComposeFileOfAPartIsAFindingWhoseAdviceWorks(t *testing.T) {
+	p := initProject(t, twoServers(files{
+		"api/compose.yaml": "services:\n  api: {build: ., ports: ['3000:3000']}\n  mail: {image: mailer}\n",
+		"api/Dockerfile":   "FROM node:24\nCOPY . .\nCMD node index.js\n",
+	}), InitOptions{})
+
+	if report := p.report(InitOptions{Reset: true}); !strings.Contains(report, "include: [api/compose.yaml]") {
+		t.Errorf("the report does not name the Compose file:\n%s", report)
+	}
+
+	p.write(files{"compose.yaml": "include: [api/compose.yaml]\n"})
+	report := p.report(InitOptions{Reset: true})
+	if !strings.Contains(report, "mail") || !strings.Contains(report, "frontend") || strings.Contains(report, "not used") {
+		t.Errorf("after the advice, the report is:\n%s", report)
+	}
+}
+
 func TestEarlierModelKeepsItsOneProgram(t *testing.T) {
 	p := initProject(t, files{"requirements.txt": "flask\n", "app.py": "app = Flask(__name__)\n"}, InitOptions{})
 	p.write(files{initRecord: strings.Replace(p.snapshot()[initRecord], `"whole": true,`, "", 1)})
