@@ -126,7 +126,7 @@ func (d *detection) noteComposeFileOf(p parts.Part) {
 
 	file := path.Join(p.Folder, name)
 	d.leftOut = append(d.leftOut, detect.Finding{At: detect.Place{File: file}, Text: i18n.Textf(
-		"not used, so a service that only this file has does not start; to use it, write include: [%s] into a "+
+		"not used, so a service that only this file has does not start; to use it, write `include: [%s]` into a "+
 			"compose.yaml at the top of the project, and run: roboconf init --reset", file)})
 }
 
