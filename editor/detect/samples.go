@@ -44,11 +44,27 @@ func parseSettings(file, text string) (settings []Setting) {
 			value = ""
 		}
 
+		if image.IsPublic(m[1]) {
+			value = expandPublic(value, settings)
+		}
+
 		settings = slices.DeleteFunc(settings, func(s Setting) bool { return s.Name == m[1] })
 		settings = append(settings, Setting{m[1], value, Place{file, n + 1}})
 	}
 
 	return settings
+}
+
+// expandPublic resolves a value such as ${VITE_API_URL}/static, which starts with a public variable of an earlier line.
+func expandPublic(value string, earlier []Setting) string {
+	for _, s := range earlier {
+		rest, found := strings.CutPrefix(value, "${"+s.Name+"}")
+		if found && image.IsPublic(s.Name) && s.Value != "" {
+			return s.Value + rest
+		}
+	}
+
+	return value
 }
 
 // Sample returns the settings of the sample of .env in the folder of the program, or else at the root of the project.
@@ -73,9 +89,9 @@ func (p *Project) Sample(d *Description) []Setting {
 
 // developmentSettings returns the public variables that only the development server would read.
 func (p *Project) developmentSettings(d *Description) []Setting {
-	return slices.DeleteFunc(p.Settings(path.Join(d.Folder(), ".env.development")), func(s Setting) bool {
-		return !image.IsPublic(s.Name)
-	})
+	file := cmp.Or(p.First(path.Join(d.Folder(), ".env.development")), path.Join(d.Folder(), ".env.dev"))
+
+	return slices.DeleteFunc(p.Settings(file), func(s Setting) bool { return !image.IsPublic(s.Name) })
 }
 
 // Settings returns the settings of an env file, or nil if the project lacks it.

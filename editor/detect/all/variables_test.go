@@ -214,6 +214,19 @@ func TestDefaultsOfPages(t *testing.T) {
 	expectParts(t, b.dockerfile, "COPY --chown=app:app . .\n# public variables\nRUN npm run build")
 }
 
+func TestADefaultMayStartWithAnotherPublicVariable(t *testing.T) {
+	b := describeBuild(t, detect.Choices{}, texts{
+		"package.json": `{"scripts": {"build": "vite build"}, "devDependencies": {"vite": "7"}}`,
+		"index.html":   "",
+		"src/App.vue":  "import.meta.env.VITE_API import.meta.env.VITE_FILES import.meta.env.VITE_KEY",
+		".env.dev":     "SECRET=s\nVITE_API=/api\nVITE_FILES=\"${VITE_API}/static\"\nVITE_KEY=${SECRET}\n",
+	})
+
+	if diff := cmp.Diff(texts{"VITE_API": "/api", "VITE_FILES": "/api/static"}, b.Env); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestAMemberOfAWorkspaceOnlyGetsItsOwnVariables(t *testing.T) {
 	b := describeBuild(t, detect.Choices{App: "apps/api"}, texts{
 		"package.json":          `{"workspaces": ["apps/*", "lib"]}`,
