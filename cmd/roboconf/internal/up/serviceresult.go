@@ -203,7 +203,7 @@ func (v *serviceView) printFailure(st api.Status) {
 		essence := digitsPattern.ReplaceAllString(f.Cause.String()+strings.Join(f.Output, "\n"), "")
 		if !slices.Contains(printed, essence) { // services that share an image fail in the same way
 			printed = append(printed, essence)
-			v.printDetails(st, f)
+			v.printDetails(st, f, len(failures) > 1)
 		}
 	}
 
@@ -218,9 +218,14 @@ func (v *serviceView) printFailure(st api.Status) {
 	v.out.print("")
 }
 
-// printDetails prints why a service has failed, with the last lines of its output.
-func (v *serviceView) printDetails(st api.Status, f present.ServiceSummary) {
+// printDetails prints why a service has failed, with the last lines of its output. If others have failed too, it
+// always names the service.
+func (v *serviceView) printDetails(st api.Status, f present.ServiceSummary, isOneOfSeveral bool) {
 	v.out.print("")
+
+	if isOneOfSeveral && speaksForItself(f) {
+		v.out.printWrapped("  ", i18n.Textf("%s: %s", f.Name, f.Outcome()))
+	}
 	v.printCause(f)
 
 	for _, line := range f.Output {
@@ -237,9 +242,12 @@ func (v *serviceView) printDetails(st api.Status, f present.ServiceSummary) {
 	}
 }
 
-// printCause prints the cause of a failure, unless the exit code in its row and the output of the program say it all.
+// speaksForItself reports whether the exit code in the row of a failure and the output of the program say it all.
+func speaksForItself(f present.ServiceSummary) bool { return f.ExitCode != 0 && len(f.Output) > 0 }
+
+// printCause prints the cause of a failure, unless it speaks for itself.
 func (v *serviceView) printCause(f present.ServiceSummary) {
-	if f.ExitCode == 0 || len(f.Output) == 0 {
+	if !speaksForItself(f) {
 		v.out.printWrapped("  ", i18n.Textf("%s: %s", f.Name, f.Cause))
 	}
 }
