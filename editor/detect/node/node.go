@@ -264,6 +264,10 @@ func entersFolder(lines, dir string) bool {
 
 // buildScript returns the name of the script that builds a package, or "" if there is none.
 func (p *project) buildScript(m *manifest) string {
+	if p.lacksCompiler(m) {
+		return ""
+	}
+
 	return firstKey(m.Scripts, []string{"heroku-postbuild", "build"})
 }
 

@@ -17,17 +17,42 @@ var (
 	// aliasedImport matches an import through the usual aliases of tsconfig.json.
 	aliasedImport = regexp.MustCompile(`(?m)^import (?:\w+|\{[^}]*\}|\* as \w+) from ["'][@~]/`)
 	moduleType    = regexp.MustCompile(`"type"\s*:\s*"module"`)
+	// lockedCompiler matches the entry of TypeScript in the lock file of npm, pnpm or Yarn.
+	lockedCompiler = regexp.MustCompile(`(?m)node_modules/typescript"|^[ /"']*typescript@`)
 )
 
-// sourceCommand returns the command that runs the source of a program with tsx, if Node could not resolve the imports
-// in what tsc makes of it. Otherwise it returns "".
+// compiledSource returns the file that the script "dev" of the program runs with tsx, if its script "start" runs
+// compiled code. Otherwise it returns "".
+func (p *project) compiledSource(m *manifest) string {
+	file := firstGroup(watchedSource, m.Scripts["dev"])
+	if p.EarlierModel || m != p.app || m != p.entry || !p.Has(m.path(file)) || m.findDependency("tsx") == "" {
+		return ""
+	}
+
+	start := p.lastStartCommand(m)
+	if len(start.words) != 2 || start.words[0] != "node" || !compiledPath.MatchString(start.words[1]) {
+		return ""
+	}
+
+	return file
+}
+
+// lacksCompiler reports whether a program is built with a tsc that nothing installs, and can run without that build.
+func (p *project) lacksCompiler(m *manifest) bool {
+	if !plainCompilation.MatchString(m.Scripts["build"]) || p.compiledSource(m) == "" {
+		return false
+	}
+
+	dependent, _ := p.findDependent("typescript")
+	return dependent == nil && !lockedCompiler.MatchString(p.Text(p.manager.lockFile))
+}
+
+// sourceCommand returns the command that runs the source of a program with tsx, if tsc is missing or Node could not
+// resolve the imports in what tsc makes of it. Otherwise it returns "".
 func (p *project) sourceCommand() string {
 	m := p.entry
-	file := firstGroup(watchedSource, m.Scripts["dev"])
-	start := p.lastStartCommand(m)
-	runsCompiled := len(start.words) == 2 && start.words[0] == "node" && compiledPath.MatchString(start.words[1])
-
-	if p.EarlierModel || m != p.app || !runsCompiled || !p.Has(m.path(file)) || m.findDependency("tsx") == "" {
+	file := p.compiledSource(m)
+	if file == "" {
 		return ""
 	}
 
@@ -37,6 +62,11 @@ func (p *project) sourceCommand() string {
 	}
 
 	runsSource := inFolder(m, p.programCommand(detect.Line("tsx %s", file)))
+	if p.lacksCompiler(m) {
+		p.Note(p.lineOf(m, "build"), "typescript is not among the dependencies, so tsx runs the source without a build")
+		return runsSource
+	}
+
 	for _, library := range p.withLibraries(m) {
 		if library != m && strings.HasSuffix(library.Main, ".ts") {
 			p.Note(p.Find(library.file, `"main"`), "Node cannot load the source of this library, so tsx runs the program")
