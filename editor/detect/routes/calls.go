@@ -32,6 +32,7 @@ func (r *router) readFrontEnd(f *frontEnd) {
 	}
 
 	r.readRemoteAddresses(f)
+	r.checkCookies(f)
 }
 
 // serverAt returns the server that an address stands for, or nil. The only server also gets the addresses that match

@@ -446,3 +446,18 @@ func TestLocalCalls(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestCookiesThatOnlyDevelopersCanRead(t *testing.T) {
+	const hidden = `res.cookie("token", t, {httpOnly: process.env.NODE_ENV !== "development"})`
+
+	checkExamples(t, map[string]example{
+		"read by the pages": {
+			files:   files{"api/auth.js": hidden, "client/src/auth.js": "Cookies.get()"},
+			finding: "api/auth.js:1: in production, scripts cannot read this cookie; if client/src/auth.js needs it",
+		},
+		"only written by the pages": {files: files{"api/auth.js": hidden, "client/src/auth.js": `document.cookie = "a=b"`}},
+		"always hidden": {
+			files: files{"api/auth.js": `res.cookie("token", t, {httpOnly: true})`, "client/src/auth.js": "Cookies.get()"},
+		},
+	})
+}
