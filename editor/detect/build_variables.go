@@ -87,7 +87,8 @@ func (p *Project) completeVariables(d *Description, preset ...string) {
 
 	for _, v := range reads {
 		isInSample := slices.ContainsFunc(sample, func(s Setting) bool { return s.Name == v.Name })
-		isNeeded := v.Required || (isInSample && (v.Secret || image.IsPublic(v.Name)) && !p.isOptionalInLaravel(v))
+		isPublicWithoutDefault := image.IsPublic(v.Name) && !v.hasDefault
+		isNeeded := v.Required || (isInSample && (v.Secret || isPublicWithoutDefault) && !p.isOptionalInLaravel(v))
 		if isNeeded && !supplied(v.Name) && !systemSetting.MatchString(v.Name) && !isForTests(v.Name) {
 			d.Missing = append(d.Missing, v)
 		}

@@ -19,6 +19,8 @@ type Variable struct {
 
 	// inlined is set if the build writes the value into its result, so that the running program ignores the variable.
 	inlined bool
+	// hasDefault is set if each read has a text to use in place of a missing value.
+	hasDefault bool
 }
 
 // Requires records a variable without which a library refuses to start the program.
@@ -96,7 +98,9 @@ var (
 	// namesInBraces matches const { A, B } = process.env, and the imports of SvelteKit.
 	namesInBraces = regexp.MustCompile(
 		`\{([^{}]+)\}\s*(?:=\s*(?:process|import\.meta)\.env\b[^.]|from\s*["']\$env/(static)/)`)
-	firstName = regexp.MustCompile(`(?:^|,)\s*` + upperName + `\b`)
+	// nameWithDefault matches a name that is followed by a text to use in its place.
+	nameWithDefault = regexp.MustCompile("^\\w+\\s*(\\|\\||\\?\\?)\\s*[\"'`][^\"'`]")
+	firstName       = regexp.MustCompile(`(?:^|,)\s*` + upperName + `\b`)
 
 	// bundlerSettings matches the files whose variables a build writes into its result.
 	bundlerSettings = regexp.MustCompile(`(^|/)(next|nuxt|vite|astro|webpack|rollup|tsup|vue|svelte)\.config\.`)
@@ -134,6 +138,7 @@ func (p *Project) variableReads(d *Description) []Variable {
 
 		known := &merged[len(merged)-1]
 		known.inlined = known.inlined || v.inlined
+		known.hasDefault = known.hasDefault && v.hasDefault
 		if known.At.File == "" || (v.Required && !known.Required) {
 			known.Required = v.Required
 			known.At = v.At
@@ -153,6 +158,8 @@ func readsIn(file, text string) (reads []Variable) {
 			At:       lineAtOffset(file, text, offset),
 			Required: required && !auxiliaryCode.MatchString(file),
 			inlined:  inlined || isInlinedFile,
+
+			hasDefault: nameWithDefault.MatchString(text[offset:]),
 		})
 	}
 

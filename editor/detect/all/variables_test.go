@@ -214,6 +214,20 @@ func TestDefaultsOfPages(t *testing.T) {
 	expectParts(t, b.dockerfile, "COPY --chown=app:app . .\n# public variables\nRUN npm run build")
 }
 
+func TestAPublicVariableWithADefaultInTheCodeIsNotMissing(t *testing.T) {
+	b := describeBuild(t, detect.Choices{}, texts{
+		"package.json": `{"scripts": {"build": "vite build"}, "devDependencies": {"vite": "7"}}`,
+		"index.html":   "",
+		"src/App.vue": `import.meta.env.VITE_A || "a"; import.meta.env.VITE_B ?? ""; ` +
+			`import.meta.env.VITE_C || "c"; import.meta.env.VITE_C`,
+		".env.example": "VITE_A=\nVITE_B=\nVITE_C=\n",
+	})
+
+	if len(b.Missing) != 2 || b.Missing[0].Name != "VITE_B" || b.Missing[1].Name != "VITE_C" {
+		t.Errorf("%+v is missing", b.Missing)
+	}
+}
+
 func TestADefaultMayStartWithAnotherPublicVariable(t *testing.T) {
 	b := describeBuild(t, detect.Choices{}, texts{
 		"package.json": `{"scripts": {"build": "vite build"}, "devDependencies": {"vite": "7"}}`,
