@@ -40,6 +40,39 @@ var onDemandLibraries = map[string]*regexp.Regexp{
 	"email-validator":  regexp.MustCompile(`\bEmailStr\b`),
 }
 
+// namedLibraries are the libraries that other libraries load by a name in the code: the drivers in the URLs of
+// SQLAlchemy, and a hash of Passlib, which fails with bcrypt 5.
+var namedLibraries = []struct {
+	user, library, limit string
+	sign                 *regexp.Regexp
+}{
+	{"sqlalchemy", "psycopg2-binary", "", regexp.MustCompile(`postgresql\+psycopg2:`)},
+	{"sqlalchemy", "asyncpg", "", regexp.MustCompile(`postgresql\+asyncpg:`)},
+	{"sqlalchemy", "pymysql", "", regexp.MustCompile(`\+pymysql:`)},
+	{"sqlalchemy", "aiosqlite", "", regexp.MustCompile(`sqlite\+aiosqlite:`)},
+	{"passlib", "bcrypt", "<5", regexp.MustCompile(`schemes *= *\[["']bcrypt`)},
+}
+
+// guessIndirectLibraries adds the libraries that a program without a manifest needs, although it does not import them.
+func (p *project) guessIndirectLibraries() {
+	add := func(name, limit string, at detect.Place) {
+		if !p.usesLibrary(name) {
+			p.declareLibrary(name, at)
+			p.addedLibraries = append(p.addedLibraries, name+limit)
+		}
+	}
+
+	for _, named := range namedLibraries {
+		if found := p.Search(named.sign, ".py", ".ini"); len(found) > 0 && p.usesLibrary(named.user) {
+			add(named.library, named.limit, found[0].At)
+		}
+	}
+
+	if p.Has("alembic.ini") { // its folder "alembic" looks like a module of the project
+		add("alembic", "", detect.Place{File: "alembic.ini"})
+	}
+}
+
 // guessLibraries adds the well-known libraries that a program without a manifest imports, and warns about the others.
 func (p *project) guessLibraries() {
 	var unknown []string
@@ -68,6 +101,10 @@ func (p *project) guessLibraries() {
 				p.addedLibraries = append(p.addedLibraries, name)
 			}
 		}
+	}
+
+	if !p.EarlierModel {
+		p.guessIndirectLibraries()
 	}
 
 	for library, sign := range onDemandLibraries {
