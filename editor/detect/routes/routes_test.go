@@ -461,3 +461,22 @@ func TestCookiesThatOnlyDevelopersCanRead(t *testing.T) {
 		},
 	})
 }
+
+func TestAVariableMayHoldTheAddressOfGraphQL(t *testing.T) {
+	project := func(call string) files {
+		return files{"api/app.js": `app.use("/graphql", schema)`, "client/src/api.js": call + `; send("mutation { add }")`}
+	}
+
+	checkExamples(t, map[string]example{
+		"the whole address": {
+			files:   project("fetch(import.meta.env.VITE_API_URL)"),
+			want:    map[string]string{"client VITE_API_URL": "http://localhost:5000/graphql"},
+			finding: "has no value",
+		},
+		"only the origin": {
+			files:   project(`fetch(import.meta.env.VITE_API_URL + "/graphql")`),
+			want:    map[string]string{"client VITE_API_URL": "http://localhost:5000"},
+			finding: "has no value",
+		},
+	})
+}

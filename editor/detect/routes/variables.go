@@ -221,6 +221,8 @@ func (f *frontEnd) missingBase(variable string, s *server) string {
 		return "/graphql"
 	case webSocketName.MatchString(variable) || f.search("api", apiCall) != nil:
 		return ""
+	case s.apiBase() == "" && s.contains("/graphql") && f.contains("mutation") && !f.contains("/graphql"):
+		return "/graphql"
 	}
 	return s.apiBase()
 }
