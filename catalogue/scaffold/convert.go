@@ -115,6 +115,7 @@ func (b baseline) convert(ctx context.Context, root string, source compose.Sourc
 	choseComposeFile := len(b.From) > 0 && len(names) > 0 && !compose.IsDockerfile(names[0])
 	d := &detection{baseline: b, root: root, manifest: manifest}
 	source.Built = func(dir string) *compose.Program { return d.findBuilt(ctx, dir) }
+	source.Languages = all.Languages()
 
 	if b.Format != plainFormat && !choseComposeFile {
 		source.Parts = func(dockerfile string) ([]*compose.Program, error) { return d.findParts(ctx, dockerfile) }

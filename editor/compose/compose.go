@@ -17,6 +17,7 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
+	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/detect/routes"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/debian"
@@ -78,6 +79,8 @@ type Source struct {
 	// Built returns the code in a folder below Root from which a Compose file builds a service. Only the role of its
 	// description is used. If Built is nil, the services get no routes.
 	Built func(dir string) *Program
+	// Languages knows the migration tools that the code from Built may use.
+	Languages []detect.Language
 	// FrontEnds lists the parts that are added to the services of the Compose files, because none of these runs them.
 	FrontEnds []*Program
 	// PrefersParts means that the user has chosen parts. Compose files that describe more than servers are then not used.
@@ -264,6 +267,7 @@ func ReadFrom(ctx context.Context, from Source, name string) (*Application, erro
 	c.noteVariables()
 	c.markNotesLocal(0)
 
+	c.addManualMigrations()
 	if err := c.addMissingProgram(); err != nil {
 		return nil, err
 	}

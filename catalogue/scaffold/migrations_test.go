@@ -1,0 +1,79 @@
+package scaffold
+
+import (
+	"maps"
+	"strings"
+	"testing"
+)
+
+// composeWithAlembic returns a Compose project whose API has migrations that nothing applies.
+func composeWithAlembic(more files) files {
+	content := files{
+		"compose.yaml": "services:\n  db: {image: 'postgres:17'}\n  worker: {build: api, command: python work.py}\n" +
+			"  api: {build: api, ports: ['8000:8000'], container_name: api, environment: [DB=db], restart: always}\n",
+		"api/Dockerfile":               "FROM python\nCOPY . .\nENTRYPOINT [\"./start.sh\"]\n",
+		"api/start.sh":                 "#!/bin/sh\nexec uvicorn main:app\n",
+		"api/requirements.txt":         "fastapi\nuvicorn\nalembic\npsycopg2\n",
+		"api/main.py":                  "app = FastAPI()\n",
+		"api/alembic.ini":              "[alembic]\nscript_location = migrations\n",
+		"api/migrations/env.py":        "from alembic import context\n",
+		"api/migrations/versions/1.py": "def upgrade(): pass\n",
+	}
+
+	maps.Copy(content, more)
+	return content
+}
+
+const (
+	migrationRecipe = "roboconf/graph/ApiRelease/recipe.properties"
+	migrationAdvice = "nothing seems to apply the migrations; if tables are missing, run: roboconf exec api -- alembic upgrade head"
+)
+
+func TestMigrationStepOfTheReadmeBecomesAJob(t *testing.T) {
+	p := initProject(t, composeWithAlembic(files{
+		"README.md": "    docker compose exec api alembic revision --autogenerate\n" +
+			"Then run `docker-compose exec -T api alembic upgrade head` once.\n",
+	}), InitOptions{})
+
+	p.wantText(migrationRecipe, "alembic", "upgrade", "env.DB = db", "entrypoint = []")
+	if recipe := p.snapshot()[migrationRecipe]; strings.Contains(recipe, "ports") || strings.Contains(recipe, "always") {
+		t.Errorf("the job runs like a server:\n%s", recipe)
+	}
+
+	graph := p.snapshot()[mainGraph]
+	if strings.Count(graph, "imports: ApiRelease.ip") != 2 || !strings.Contains(graph, "imports: Db.ip") {
+		t.Errorf("the job does not run between the database and the two programs:\n%s", graph)
+	}
+
+	if report := p.report(InitOptions{}); strings.Contains(report, "+++") || strings.Contains(report, migrationAdvice) {
+		t.Errorf("a second run reports:\n%s", report)
+	}
+}
+
+func TestMigrationsOfAComposeFileThatGetNoJob(t *testing.T) {
+	const step = "docker compose exec api alembic upgrade head\n"
+
+	for name, c := range map[string]struct {
+		more      files
+		hasAdvice bool
+	}{
+		"no README":             {nil, true},
+		"a step that goes back": {files{"README.md": "docker compose exec api alembic downgrade base\n"}, true},
+		"a part of a step":      {files{"README.md": "docker compose exec api alembic upgrade head --sql\n"}, true},
+		"an unknown service":    {files{"README.md": strings.Replace(step, "api", "web", 1)}, true},
+		"a script that migrates": {
+			files{"README.md": step, "api/start.sh": "#!/bin/sh\nalembic upgrade head\nexec uvicorn main:app\n"}, false,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := initProject(t, composeWithAlembic(c.more), InitOptions{})
+			if p.snapshot()[migrationRecipe] != "" {
+				t.Error("a job was added")
+			}
+
+			if report := p.report(InitOptions{Reset: true}); strings.Contains(report, migrationAdvice) != c.hasAdvice {
+				t.Errorf("the report is:\n%s", report)
+			}
+		})
+	}
+}

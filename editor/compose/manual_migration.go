@@ -1,0 +1,145 @@
+package compose
+
+import (
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+// addManualMigrations looks for migrations that the Compose files leave to the user. It adds a job for each that the
+// README lists as a step, and a finding for the others.
+func (c *conversion) addManualMigrations() {
+	if c.source.Built == nil || c.source.EarlierModel || c.hasMigrationService() {
+		return
+	}
+
+	steps := c.source.Built(".").Project.DocumentedMigrations()
+	for dir, names := range c.servicesByFolder() { // any order: each has its own services, and notes are sorted
+		p := c.source.Built(dir)
+		migration := detect.FindMigration(c.source.Languages, p.Project, c.startupLines(names))
+		at := slices.IndexFunc(steps, func(s detect.ManualStep) bool { return slices.Contains(names, s.Service) })
+
+		switch {
+		case migration.RunsAtStart:
+			// Nothing is left to the user.
+		case at >= 0:
+			c.addMigrationJob(steps[at], names)
+		case migration.Command != "":
+			c.noteAt(Position(p.Part.Locate(migration.At)), names[0], ToDo, "",
+				"nothing seems to apply the migrations; if tables are missing, run: roboconf exec %s -- %s",
+				names[0], migration.Command)
+		}
+	}
+}
+
+// hasMigrationService reports whether the Compose files run the image of a migration tool.
+func (c *conversion) hasMigrationService() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(c.project.Services)), func(s types.ServiceConfig) bool {
+		return c.isMigrationTool(s) && len(s.Profiles) == 0
+	})
+}
+
+// servicesByFolder returns the sorted names of the services that always run and are built from each folder.
+func (c *conversion) servicesByFolder() map[string][]string {
+	folders := map[string][]string{}
+	for _, name := range sortedKeys(c.project.Services) {
+		s := c.project.Services[name]
+		if s.Build == nil || len(s.Profiles) > 0 {
+			continue
+		}
+
+		if dir := c.codeFolder(&service{ServiceConfig: s}); filepath.IsLocal(dir) {
+			folders[dir] = append(folders[dir], name)
+		}
+	}
+
+	return folders
+}
+
+// startupLines returns the commands that the given services may run when they start, and those of the services without
+// a build, which may use the same image.
+func (c *conversion) startupLines(names []string) (lines []string) {
+	for _, name := range sortedKeys(c.project.Services) {
+		s := c.project.Services[name]
+		if len(s.Profiles) > 0 || (s.Build != nil && !slices.Contains(names, name)) {
+			continue
+		}
+
+		lines = append(lines, strings.Join(slices.Concat(s.Entrypoint, s.Command), " "))
+
+		d, _ := c.serviceDockerfile(&service{ServiceConfig: s})
+		if d != nil && s.Entrypoint == nil {
+			lines = append(lines, d.entrypoint.text)
+		}
+		if d != nil && s.Entrypoint == nil && s.Command == nil {
+			lines = append(lines, d.command.text)
+		}
+	}
+
+	return lines
+}
+
+// addMigrationJob adds a job that runs a step after the databases have started, and before the given services do.
+func (c *conversion) addMigrationJob(step detect.ManualStep, dependents []string) {
+	job := jobLike(c.project.Services[step.Service])
+	job.Name = c.freeServiceName(step.Service + "-" + detect.ReleaseProcess)
+	job.Command = step.Command
+	if !step.UsesEntrypoint {
+		job.Entrypoint = []string{}
+	}
+
+	for name, s := range c.project.Services { // any order: each has its own name
+		if c.providedService(s) != "" && len(s.Profiles) == 0 {
+			job.DependsOn[name] = types.ServiceDependency{Condition: readyCondition(s), Required: true}
+		}
+	}
+
+	c.project.Services[job.Name] = job
+	for _, name := range dependents {
+		s := c.project.Services[name]
+		if s.DependsOn == nil {
+			s.DependsOn = types.DependsOnConfig{}
+			c.project.Services[name] = s
+		}
+
+		c.waitForJob(name, job.Name)
+	}
+
+	c.noteAt(Position(step.At), job.Name, Changed, "", "this job runs the step %s before %s starts",
+		strings.Join(step.Command, " "), step.Service)
+}
+
+// readyCondition returns the condition that waits until a known server accepts connections; see isAwaitedServer.
+func readyCondition(s types.ServiceConfig) string {
+	if s.HealthCheck != nil && !s.HealthCheck.Disable {
+		return types.ServiceConditionHealthy
+	}
+	return types.ServiceConditionStarted
+}
+
+// jobLike returns a service with the image, the variables, the files and the networks of another, but without its
+// addresses. It waits for nothing, because what the other waits for may wait for the job.
+func jobLike(s types.ServiceConfig) types.ServiceConfig {
+	job := types.ServiceConfig{ContainerSpec: s.ContainerSpec, WorkloadSpec: s.WorkloadSpec}
+	job.Image = ""
+	job.Hostname = ""
+	job.MacAddress = ""
+	job.Labels = nil
+	job.Ports = nil
+	job.Expose = nil
+	job.Environment = maps.Clone(s.Environment)
+	job.DependsOn = types.DependsOnConfig{}
+	job.HealthCheck = &types.HealthCheckConfig{Disable: true}
+
+	job.Networks = map[string]*types.ServiceNetworkConfig{}
+	for name := range s.Networks { // any order: each has its own name
+		job.Networks[name] = nil
+	}
+
+	return job
+}
