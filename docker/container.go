@@ -221,7 +221,7 @@ func (h *Handler) createMachineContainer(
 	}
 
 	create := func() error {
-		request := cfg.createOptions(spec, tag, e.canMountHostFiles(ctx))
+		request := cfg.createOptions(spec, tag, e.canMountHostFiles(ctx) && cfg.canRunMountedAgent())
 		request.Platform = platform
 		_, err := e.createContainer(ctx, request)
 		return err
@@ -564,7 +564,8 @@ func (h *Handler) startMachine(
 		return err
 	}
 
-	if cfg.agent != "" && !e.canMountHostFiles(ctx) && machine.State.Status == container.StateCreated {
+	isAgentMounted := e.canMountHostFiles(ctx) && cfg.canRunMountedAgent()
+	if cfg.agent != "" && !isAgentMounted && machine.State.Status == container.StateCreated {
 		agent, closer, err := openProgram(cfg.agent, cfg.agentPathInMachine())
 		if err != nil {
 			return i18n.Errorf("%w: %w", errNoAgent, err)

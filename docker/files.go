@@ -76,6 +76,18 @@ func openProgram(name, pathInContainer string) (containerFile, io.Closer, error)
 	return containerFile{pathInContainer, 0o755, f, info.Size()}, f, nil
 }
 
+// isExecutableByAll reports whether every user may run a program. On a server, only the user who installed it may, and
+// root in a container without capabilities is just another user.
+func isExecutableByAll(program string) bool {
+	path, err := agentPath(program)
+	if err != nil {
+		return false
+	}
+
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().Perm()&0o005 == 0o005
+}
+
 // copyFiles copies files into a container, and creates their parent folders. The container does not have to be running.
 func (e *Engine) copyFiles(ctx context.Context, id string, files ...containerFile) error {
 	return e.copyFilesBelow(ctx, id, "/", files...)

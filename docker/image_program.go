@@ -126,6 +126,12 @@ func (s machineSettings) lacksFileAccess() bool {
 	return dropped&needed != 0
 }
 
+// canRunMountedAgent reports whether the container may execute the agent's file as it is on this host. Otherwise it
+// needs a copy.
+func (s machineSettings) canRunMountedAgent() bool {
+	return !s.lacksFileAccess() || isExecutableByAll(s.agent)
+}
+
 // containerVariable returns the value of a variable in the configuration of the container, or "".
 func (c machineContainer) containerVariable(name string) string {
 	if c.Config == nil {

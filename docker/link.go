@@ -139,7 +139,7 @@ func (h *Handler) createLink(ctx context.Context, e *Engine, deployment string, 
 
 	program := "/" + filepath.Base(agent)
 	fill := func(to io.Writer) error { return writeProgramArchive(to, agent) }
-	if e.canMountHostFiles(ctx) {
+	if e.canMountHostFiles(ctx) && isExecutableByAll(agent) {
 		host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeBind, Source: agent, Target: program, ReadOnly: true})
 		fill = func(to io.Writer) error { return tar.NewWriter(to).Close() }
 	}

@@ -78,7 +78,7 @@ const blogCompose = `services:
     stop_signal: SIGKILL
     ports: ["80:8080", "0.0.0.0:6379:6379"]
     networks: [front, back]
-    cap_drop: [NET_RAW]
+    cap_drop: [ALL]
 networks:
   front:
   back: {internal: true}
