@@ -108,6 +108,12 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 		return nil, err
 	}
 
+	if p.New {
+		if withParts := planWithoutComposeFile(ctx, root, o, c.app); withParts != nil {
+			return withParts, nil
+		}
+	}
+
 	p.App = c.app
 	if err := o.checkApplied(p.App); err != nil {
 		return nil, err

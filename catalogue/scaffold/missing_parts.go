@@ -57,6 +57,31 @@ func (d *detection) findMissingParts(ctx context.Context, app *compose.Applicati
 	return frontEnds
 }
 
+// planWithoutComposeFile plans a new model of all parts, if the Compose file that init found by itself cannot be built.
+// Otherwise it returns nil. The model records these parts, so a Dockerfile that appears later does not change it.
+func planWithoutComposeFile(ctx context.Context, root string, o InitOptions, app *compose.Application) *Plan {
+	d := &detection{root: root}
+	if app.MissingDockerfile == "" || len(o.From)+len(o.Apps) > 0 || d.listFiles(ctx, "") != nil {
+		return nil
+	}
+
+	o.Apps = parts.Folders(d.repository(""))
+	if len(o.Apps) < 2 {
+		return nil
+	}
+
+	plan, err := PlanInit(ctx, root, o)
+	if err != nil {
+		return nil // the finding about the missing file remains
+	}
+
+	plan.App.AddFinding(detect.Finding{At: detect.Place{File: app.Sources[0]}, Urgent: true, Text: i18n.Textf(
+		"not used, because %s is missing; to use it anyway, run: roboconf init --reset --from %s",
+		app.MissingDockerfile, app.Sources[0])})
+
+	return plan
+}
+
 // usedFolders returns the folders whose code the services of an application build or mount.
 func usedFolders(app *compose.Application) (used []string) {
 	for _, s := range app.Services {

@@ -81,6 +81,23 @@ func TestComposeFileOfAPartIsAFindingWhoseAdviceWorks(t *testing.T) {
 	}
 }
 
+func TestANewModelLeavesOutAComposeFileThatCannotBeBuilt(t *testing.T) {
+	const dockerfile = "FROM node:24\nCOPY . .\nCMD node index.js\n"
+	content := twoServers(files{"compose.yaml": "services:\n  api: {build: api, ports: ['3000:3000']}\n"})
+
+	p := initProject(t, content, InitOptions{})
+	p.wantText("roboconf/graph/Api/recipe.properties", "../roboconf/Dockerfile.api\n")
+	if report := p.report(InitOptions{}); strings.Contains(report, "+++") {
+		t.Errorf("a second run changes the model:\n%s", report)
+	}
+
+	// A model that follows the file keeps doing so, because the parts would get another database.
+	content["api/Dockerfile"] = dockerfile
+	existing := initProject(t, content, InitOptions{})
+	existing.write(files{"api/Dockerfile": ""})
+	existing.wantInReport(InitOptions{}, "api/Dockerfile is missing, so the image cannot be built")
+}
+
 func TestEarlierModelKeepsItsOneProgram(t *testing.T) {
 	p := initProject(t, files{"requirements.txt": "flask\n", "app.py": "app = Flask(__name__)\n"}, InitOptions{})
 	p.write(files{initRecord: strings.Replace(p.snapshot()[initRecord], `"whole": true,`, "", 1)})

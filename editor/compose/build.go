@@ -76,6 +76,9 @@ func (c *conversion) convertBuild(s *service) {
 	isSchemaJob := s.program != nil && s.program.sqlFiles[s.Name] != ""
 	if d, file := c.serviceDockerfile(s); d == nil && file != "" && !isSchemaJob {
 		c.note(s.Name, ToDo, "build", "%s is missing, so the image cannot be built", c.lines.displayName(file))
+		if len(s.Profiles) == 0 {
+			c.app.MissingDockerfile = c.lines.displayName(file)
+		}
 	}
 }
 

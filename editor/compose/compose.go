@@ -154,6 +154,8 @@ type Application struct {
 	VariableProfiles []string
 	// HasDotenv reports whether a .env file exists, or Source.EnvFiles replaces it.
 	HasDotenv bool
+	// MissingDockerfile is a Dockerfile that does not exist, although a service that always runs is built with it.
+	MissingDockerfile string
 	// EnvSamples maps each .env that the Compose files need, and that is missing, to its sample. The paths are absolute.
 	EnvSamples map[string]string
 	// Secrets is always empty.
