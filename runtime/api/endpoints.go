@@ -19,7 +19,7 @@ func EndpointAt(host string, outer, inner int, protocol string) string {
 		return "https://" + strings.TrimSuffix(address, ":443") + "/"
 	case inner == 8009, inner == 8883: // AJP and MQTT
 		return address
-	case inner >= 8000 && inner <= 9000, slices.Contains([]int{80, 3000, 5000, 9090}, inner):
+	case inner >= 8000 && inner <= 9000, slices.Contains([]int{80, 3000, 4173, 4200, 5000, 5173, 9090}, inner):
 		return "http://" + strings.TrimSuffix(address, ":80") + "/"
 	}
 
@@ -50,14 +50,29 @@ func MainEndpoint(endpoints []string) string {
 	if len(endpoints) == 0 {
 		return ""
 	}
-	return endpoints[max(0, slices.IndexFunc(endpoints, func(e string) bool { return strings.Contains(e, "://") }))]
+	return endpoints[max(0, slices.IndexFunc(endpoints, isURL))]
 }
 
-// SetEndpoint sets s.Endpoint to the main endpoint of the instances. If s.Endpoint is already a URL, it is kept.
+func isURL(endpoint string) bool { return strings.Contains(endpoint, "://") }
+
+// entrances lists the usual names of the machines that visitors open first: proxies, and then front ends.
+var entrances = strings.Fields("balancer nginx caddy traefik proxy frontend front client ui")
+
+// SetEndpoint sets s.Endpoint to the main endpoint of the instances, and prefers the URL of a machine that is named
+// like an entrance. If s.Endpoint is already a URL, it is kept.
 func (s *Status) SetEndpoint() {
 	all := strings.Fields(s.Endpoint)
+	for _, name := range entrances {
+		for _, i := range s.Instances {
+			if url := MainEndpoint(i.Endpoints); i.Path == "/"+name && isURL(url) {
+				all = append(all, url)
+			}
+		}
+	}
+
 	for _, i := range s.Instances {
 		all = append(all, i.Endpoints...)
 	}
+
 	s.Endpoint = MainEndpoint(all)
 }

@@ -13,3 +13,28 @@ func TestEndpoints(t *testing.T) {
 		t.Errorf("%q; the main one is %q", got, MainEndpoint(got))
 	}
 }
+
+func TestTheAddressOfAnApplicationIsThatOfItsEntrance(t *testing.T) {
+	machine := func(path, published string) Instance {
+		i := Instance{Path: path}
+		i.Endpoints = PublishedEndpoints(published)
+		return i
+	}
+
+	backend := machine("/backend", "127.0.0.1:8000->8000")
+	frontend := machine("/frontend", "127.0.0.1:5173->5173")
+
+	for _, c := range []struct {
+		status Status
+		want   string
+	}{
+		{Status{Instances: []Instance{backend, frontend}}, "http://127.0.0.1:5173/"},
+		{Status{Instances: []Instance{backend, frontend, machine("/nginx", "127.0.0.1:80->80")}}, "http://127.0.0.1/"},
+		{Status{Instances: []Instance{backend, machine("/proxy", "127.0.0.1:6432->6432")}}, "http://127.0.0.1:8000/"},
+		{Status{Instances: []Instance{frontend}, Endpoint: "https://shop.test/"}, "https://shop.test/"},
+	} {
+		if c.status.SetEndpoint(); c.status.Endpoint != c.want {
+			t.Errorf("the address is %q, want %q", c.status.Endpoint, c.want)
+		}
+	}
+}
