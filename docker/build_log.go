@@ -55,7 +55,8 @@ type buildStep struct {
 }
 
 // errorLine matches the messages of compilers and downloads, which npm and pip follow with long reports of their own.
-var errorLine = regexp.MustCompile(`\b(error|fatal): |\b(ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ETIMEDOUT)\b`)
+var errorLine = regexp.MustCompile(`\b(error|fatal): |\b(ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ETIMEDOUT)\b|` +
+	`can only install (with|packages when)|Missing: .* from lock file`)
 
 // addOutput adds a line to the output of the step. If that drops an error message, the message moves to s.errors.
 func (s *buildStep) addOutput(line string) {

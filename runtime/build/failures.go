@@ -51,6 +51,11 @@ var knownFailures = []knownFailure{
 			"project's .npmrc: legacy-peer-deps=true"),
 	},
 	{
+		regexp.MustCompile(`can only install with an existing package-lock.json|ERR_PNPM_NO_LOCKFILE`),
+		i18n.Textf("the build needs a lock file, and has none; run the install command of your package manager, " +
+			"and check that no ignore file lists the lock file"),
+	},
+	{
 		regexp.MustCompile(`can only install packages when your package.json|Missing: .* from lock file|npm help ci|` +
 			`ERR_PNPM_(OUTDATED_LOCKFILE|LOCKFILE_CONFIG_MISMATCH)|Your lockfile needs to be updated|YN0028`),
 		i18n.Textf("the lock file does not match package.json; run the install command of your package manager, " +
