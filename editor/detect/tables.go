@@ -96,7 +96,11 @@ func (p *Project) findSchema(s Service) string {
 	readmeStatement := createTable.FindString(p.Code(readme))
 	suffixes := append([]string{".java", ".kt", ".php", ".properties", ".json", "application.yml"}, sourceSuffixes...)
 	hasSchema := len(files) > 0 || readmeStatement != ""
-	if !hasSchema || len(p.Search(makesTables, suffixes...)) > 0 {
+	if len(p.Search(makesTables, suffixes...)) > 0 {
+		return ""
+	}
+	if !hasSchema {
+		p.warnOfMissingTable()
 		return ""
 	}
 	if len(files) == 0 {
@@ -113,6 +117,19 @@ func (p *Project) findSchema(s Service) string {
 	}
 
 	return files[max(at, 0)]
+}
+
+// insertStatement matches a statement in the code that adds a row. Its group is the table.
+var insertStatement = regexp.MustCompile(`(?i)\binsert\s+into\s+"?(\w+)`)
+
+// warnOfMissingTable adds a finding if a program without any SQL file writes to a table. Its author has usually created
+// that table by hand, so the program starts, and then fails at the first request.
+func (p *Project) warnOfMissingTable() {
+	inserts := p.Search(insertStatement, sourceSuffixes...)
+	if len(inserts) > 0 && !p.EarlierModel && len(p.filesEndingWith(".sql")) == 0 {
+		p.Warn(inserts[0].At, "nothing in this folder creates the table %s; if it is missing, save its CREATE TABLE "+
+			"statement as schema.sql, and run roboconf init again", inserts[0].Groups[1])
+	}
 }
 
 // SchemaVariables returns the variables with which SchemaProcess reaches a database, with the placeholders of Service.
