@@ -136,7 +136,7 @@ func TestProgramsGetProcessOneAndTheirLimits(t *testing.T) {
 	p.expect(p.run("roboconf", "logs", "cron"), "through process 1")
 	p.expect(p.script("limited", "pidof sleep | wc -w"), `^10\b`)
 
-	p.run("docker", "exec", p.container("first"), "kill", "1")
+	_, _ = p.try("docker", "exec", p.container("first"), "kill", "1") // The end of the container may kill this command.
 	wait.Until(t, "the second start", func() error {
 		starts, err := p.request("/starts")
 		if err == nil && starts != "start\nstart" {
