@@ -3,6 +3,8 @@ package build
 import (
 	"fmt"
 	"maps"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -45,12 +47,26 @@ func (c *component) addPublicArgs() {
 			c.build.Args[name] = value
 		case c.hasOtherBuild():
 			// A development server reads the variable when it runs.
+		case c.copiesDotenvWith(text, name+"="+value):
+			// The bundler reads the variable from there.
 		default:
 			c.notes = append(c.notes, template.WarningMark+fmt.Sprintf(
 				"the build does not get %s; add this line before the step that builds the pages: ARG %s  %s",
 				name, name, c.displayPath(c.build.Dockerfile)))
 		}
 	}
+}
+
+// copiesEverything matches an instruction that copies the whole context.
+var copiesEverything = regexp.MustCompile(`(?m)^(COPY|ADD)( +--chown=\S+)? +\./? `)
+
+// copiesDotenvWith reports whether the build for a lab copies a .env that has the given line.
+func (c *component) copiesDotenvWith(dockerfile, line string) bool {
+	dotenv, _ := readText(filepath.Join(c.build.Context, ".env"))           // Without the file, no line matches.
+	ignored, _ := readText(filepath.Join(c.build.Context, ".dockerignore")) // Without the file, nothing is ignored.
+	isCopied := c.Environment == "" && copiesEverything.MatchString(dockerfile) && !strings.Contains(ignored, "env")
+
+	return isCopied && slices.Contains(strings.Fields(dotenv), line)
 }
 
 // publicVariables returns the public variables that the program gets from its recipe, its env files and roboconf config.

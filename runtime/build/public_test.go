@@ -64,6 +64,16 @@ func TestAnOwnDockerfileGetsThePublicVariablesThatItDeclares(t *testing.T) {
 	same(t, "a warning", strings.Contains(notes, "ARG VITE_PART  Dockerfile"), true)
 }
 
+func TestABuildThatCopiesDotenvNeedsNoArgument(t *testing.T) {
+	for ignored, wantsWarning := range map[string]bool{"node_modules\n": false, ".env\n": true} {
+		f := newFixture(t, texts{"web": "build = .\nbuild.public = true\nenv-files = .env"},
+			texts{".env": "VITE_A=a\n", ".dockerignore": ignored, "Dockerfile": "FROM scratch\nCOPY . /app\nRUN build\n"})
+
+		notes := strings.Join(f.lock().Notes, "\n")
+		same(t, "a warning if the build ignores "+ignored, strings.Contains(notes, "ARG VITE_A"), wantsWarning)
+	}
+}
+
 func TestOnlyTheBuildForALabGetsTheLabArgument(t *testing.T) {
 	f := newFixture(t, texts{"web": "build = .\nbuild.public = true"},
 		texts{"Dockerfile": "FROM scratch\nARG ROBOCONF_LAB\nRUN build\n"})
