@@ -200,6 +200,10 @@ func (r Repository) newCandidate(dir string) candidate {
 		c.dockerfile = ""
 	}
 
+	if dir != "." && c.dockerfile != "" && r.startsMissingServer(c.dockerfile) {
+		c.dockerfile = ""
+	}
+
 	return c
 }
 

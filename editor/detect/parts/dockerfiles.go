@@ -65,6 +65,22 @@ func (r Repository) needsMountedSource(dockerfile string) bool {
 	return isRuntime && !hasCommand && !getsFilesElsewhere && !copiesSource
 }
 
+var (
+	// withoutServer matches the setting with which React Router only builds pages.
+	withoutServer = regexp.MustCompile(`(?m)^\s*ssr:\s*false\b`)
+	startCommand  = regexp.MustCompile(`(?m)^CMD .*\bstart\b`)
+)
+
+// startsMissingServer reports whether a Dockerfile is left over from the template of React Router, and starts a server
+// that the project does not build.
+func (r Repository) startsMissingServer(dockerfile string) bool {
+	dir := path.Dir(dockerfile)
+	settings := r.text(path.Join(dir, "react-router.config.ts")) + r.text(path.Join(dir, "react-router.config.js"))
+
+	return withoutServer.MatchString(settings) && startCommand.MatchString(r.text(dockerfile)) &&
+		strings.Contains(r.text(path.Join(dir, "package.json")), "react-router-serve ")
+}
+
 // isInRootDockerfile reports whether the Dockerfile at the root names a folder.
 func (r Repository) isInRootDockerfile(folder string) bool {
 	return mentionsFolder(r.text(r.Dockerfile), folder)

@@ -119,6 +119,17 @@ func TestLayouts(t *testing.T) {
 			}},
 			want: []string{"api: server in api", "web: front end in web"},
 		},
+		{
+			name: "a Dockerfile that starts a server which is not built",
+			files: []files{in("api", fastAPI), {
+				"web/Dockerfile":             "FROM node\nCOPY . .\nCMD [\"npm\", \"run\", \"start\"]\n",
+				"web/react-router.config.ts": "export default {\n  ssr: false,\n}\n",
+				"web/app/root.tsx":           "export default function App() {}",
+				"web/package.json": `{"scripts": {"build": "react-router build", "start": "react-router-serve a.js"}, ` +
+					`"devDependencies": {"@react-router/dev": "7", "vite": "7"}}`,
+			}},
+			want: []string{"api: server in api", "web: front end in web"},
+		},
 		{name: "a package of a server", files: []files{fastAPI, {"api/app.py": "app = FastAPI()\n"}}},
 		{
 			name: "a root that only starts the others",
