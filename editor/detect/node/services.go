@@ -131,9 +131,24 @@ var (
 	productionVariable = regexp.MustCompile(`(?s)\bproduction["']?\s*:.*(use_env_variable|env\b)`)
 )
 
-// chooseNodeEnv keeps NODE_ENV at development if Sequelize or Knex select their database by it, and the production
-// settings are missing or unchanged from the template.
+// conditionalListen matches a server that leaves it to a platform such as Vercel to listen in production.
+var conditionalListen = regexp.MustCompile(`\bif\s*\(\s*process\.env\.NODE_ENV\s*!==?\s*["']production["']\s*\)[^}]*\.listen\(`)
+
+// listenMethod matches each call that opens a port.
+var listenMethod = regexp.MustCompile(`\.listen\(`)
+
+// chooseNodeEnv keeps NODE_ENV at development if the server only listens then, or if Sequelize or Knex select their
+// database by it, and the production settings are missing or unchanged from the template.
 func (p *project) chooseNodeEnv(d *detect.Description) {
+	for _, m := range p.Search(conditionalListen, ".js", ".mjs", ".cjs", ".ts") {
+		if !p.EarlierModel && len(listenMethod.FindAllString(p.Code(m.At.File), 2)) == 1 {
+			d.Env = map[string]string{"NODE_ENV": "development"}
+			p.Warn(m.At, "NODE_ENV is development, because the server does not listen in production; "+
+				"remove this condition before you deploy, or errors may show details of your code")
+			return
+		}
+	}
+
 	for _, m := range p.Search(developmentSettings, databaseConfigFiles...) {
 		if p.app.findDependency("sequelize", "knex") != "" && !productionVariable.MatchString(p.Code(m.At.File)) {
 			d.Env = map[string]string{"NODE_ENV": "development"}
