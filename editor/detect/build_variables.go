@@ -89,7 +89,8 @@ func (p *Project) completeVariables(d *Description, preset ...string) {
 		isInSample := slices.ContainsFunc(sample, func(s Setting) bool { return s.Name == v.Name })
 		isPublicWithoutDefault := image.IsPublic(v.Name) && !v.hasDefault
 		isNeeded := v.Required || (isInSample && (v.Secret || isPublicWithoutDefault) && !p.isOptionalInLaravel(v))
-		if isNeeded && !supplied(v.Name) && !systemSetting.MatchString(v.Name) && !isForTests(v.Name) {
+		isReplaced := supplied("SPRING_DATASOURCE_URL") && p.setsSpringDatasource(v.At)
+		if isNeeded && !isReplaced && !supplied(v.Name) && !systemSetting.MatchString(v.Name) && !isForTests(v.Name) {
 			d.Missing = append(d.Missing, v)
 		}
 	}
@@ -97,6 +98,16 @@ func (p *Project) completeVariables(d *Description, preset ...string) {
 	if runsCode {
 		d.buildVariables = Steps(p.placeholders(d, reads, addresses), If(p.Has("package.json"), BuildVariables()))
 	}
+}
+
+// datasourceSetting matches a text that ends with the address or the account of Spring's database, as a property or in
+// YAML.
+var datasourceSetting = regexp.MustCompile(`datasource(\.|:(\n.*){0,3}\n +)(url|username|password)\s*[=:].*$`)
+
+// setsSpringDatasource reports whether a line has a setting that the variables SPRING_DATASOURCE_* replace.
+func (p *Project) setsSpringDatasource(at Place) bool {
+	lines := strings.Split(p.Code(at.File), "\n")
+	return springSettings.MatchString(at.File) && datasourceSetting.MatchString(strings.Join(lines[:min(at.Line, len(lines))], "\n"))
 }
 
 // isOptionalInLaravel reports whether a variable is one that each new project of Laravel lists, and few use.

@@ -279,3 +279,24 @@ func TestPlaceholdersOfABuild(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestSettingsThatTheDatabaseReplacesAreNotMissing(t *testing.T) {
+	for name, settings := range (texts{
+		"application.properties": "spring.datasource.url=${LINK}\nspring.datasource.username=${WHO}\nshop.url=${SHOP}\n",
+		"application.yml":        "spring:\n  datasource:\n    url: ${LINK}\n    username: ${WHO}\n\n\n\nshop:\n  url: ${SHOP}\n",
+	}) {
+		b := describeBuild(t, detect.Choices{}, texts{
+			"pom.xml": "<project><parent><artifactId>spring-boot-starter-parent</artifactId></parent><dependencies>" +
+				"<dependency><artifactId>spring-boot-starter-web</artifactId></dependency>" +
+				"<dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId></dependency>" +
+				"</dependencies><build><plugins><plugin><artifactId>spring-boot-maven-plugin</artifactId></plugin>" +
+				"</plugins></build></project>",
+			"src/main/java/App.java":     "@SpringBootApplication class App { public static void main(String[] a) {} }",
+			"src/main/resources/" + name: settings,
+		})
+
+		if len(b.Missing) != 1 || b.Missing[0].Name != "SHOP" {
+			t.Errorf("%s: %+v is missing", name, b.Missing)
+		}
+	}
+}
