@@ -122,6 +122,32 @@ func TestComposeProjectWithItsOwnProxyStaysAsItIs(t *testing.T) {
 	}
 }
 
+func TestADevelopmentServerGetsTheAddressFromTheReadme(t *testing.T) {
+	const recipe = "roboconf/graph/Frontend/recipe.properties"
+	project := func(more files) files {
+		content := composeWithPages("", files{
+			"README.md":            "VITE_API=http://localhost:8000/api\nVITE_UNUSED=http://localhost:8000\n",
+			"frontend/src/main.js": `fetch(import.meta.env.VITE_API || "http://api:5000/api")`,
+		})
+		maps.Copy(content, more)
+		return content
+	}
+
+	p := initProject(t, project(nil), InitOptions{})
+	p.wantText(recipe, "env.VITE_API = http://localhost:8000/api\n")
+	p.wantText(mainGraph, `origins = "localhost:8000"`)
+
+	built := initProject(t, project(files{"frontend/Dockerfile": "FROM nginx\n"}), InitOptions{})
+	built.wantInReport(InitOptions{Reset: true}, "README.md:1: frontend: nothing sets VITE_API")
+
+	withFile := initProject(t, project(files{"frontend/.env": "VITE_API=/api\n"}), InitOptions{})
+	for _, text := range []string{p.snapshot()[recipe], built.snapshot()[recipe], withFile.snapshot()[recipe]} {
+		if strings.Contains(text, "VITE_UNUSED") || (text != p.snapshot()[recipe] && strings.Contains(text, "VITE_API")) {
+			t.Errorf("the recipe has a variable that it should not have:\n%s", text)
+		}
+	}
+}
+
 func TestEarlierComposeModelGetsNoRoutes(t *testing.T) {
 	p := initProject(t, composeWithPages("", nil), InitOptions{Balancer: "nginx"})
 	p.write(files{

@@ -25,6 +25,7 @@ func (c *conversion) routeServices() bool {
 		}
 
 		c.noteViteHosts(frontEnd)
+		c.completePageVariables(frontEnd)
 
 		servers, first := calledServers(frontEnd, parts)
 		if servers == nil {
@@ -189,11 +190,7 @@ const viteHostsVariable = "__VITE_ADDITIONAL_SERVER_ALLOWED_HOSTS"
 
 // noteViteHosts adds a finding if a front end runs the development server of Vite, which only answers for localhost.
 func (c *conversion) noteViteHosts(p *routes.Part) {
-	s := c.findService(p.Service)
-	command := strings.Join(s.Command, " ")
-	if d, _ := c.serviceDockerfile(s); d != nil {
-		command = cmp.Or(command, d.command.text)
-	}
+	command := c.startCommand(c.findService(p.Service))
 
 	for _, file := range p.Project.Glob("vite.config.*") {
 		allowsHosts := strings.Contains(p.Project.Code(file), "allowedHosts") || p.Variables[viteHostsVariable] != ""

@@ -242,6 +242,9 @@ func LocalCalls(p *Part) (calls []LocalCall) {
 	return calls
 }
 
+// Reads reports whether the code of a front end reads a variable.
+func Reads(p *Part, variable string) bool { return readSource(p).contains("env." + variable) }
+
 func hasRuleIn(rules []rule, file string) bool {
 	return slices.ContainsFunc(rules, func(r rule) bool { return r.at.File == file })
 }
