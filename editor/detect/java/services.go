@@ -80,6 +80,7 @@ var (
 	embeddedDatabase = regexp.MustCompile(`^(h2|hsqldb|derby|sqlite-jdbc|quarkus-jdbc-h2)$`)
 	serverURL        = regexp.MustCompile(`(?m)^[^#\n]*jdbc:(postgresql|mysql|mariadb):`)
 	h2File           = regexp.MustCompile(`(?m)^[^#\n]*jdbc:h2:(?:file:)?([./~][\w./-]+)`)
+	h2Memory         = regexp.MustCompile(`(?m)^[^#\n]*jdbc:h2:mem:`)
 )
 
 // proposeServices adds the services of a module and of the libraries beside it. Among several SQL databases, the
@@ -99,6 +100,9 @@ func proposeServices(p *detect.Project, d *detect.Description, m module, modules
 			configured = detect.Service(strings.Replace(url[1], "mysql", "mariadb", 1))
 		} else if file := h2File.FindStringSubmatch(p.Code(name)); file != nil {
 			keepH2Data(p, d, file[1], p.Find(name, file[0]))
+		} else if memory := h2Memory.FindString(p.Code(name)); memory != "" {
+			p.Warn(p.Find(name, memory), "this database is in memory, so each restart and each update loses its data; "+
+				"to keep it, write `jdbc:h2:file:./data/app` here")
 		}
 	}
 

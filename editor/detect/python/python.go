@@ -54,7 +54,7 @@ type project struct {
 	manage, djangoMigration string
 	// application is the application object of another framework, as FLASK_APP names it.
 	application string
-	// helperModules writes the modules that adapt Django to its surroundings.
+	// helperModules writes the modules that adapt the program to its surroundings.
 	helperModules detect.Step
 }
 
@@ -74,6 +74,7 @@ func describe(files *detect.Project) *detect.Description {
 	p.findProgram(m)
 	p.addMissingLibraries()
 	p.addWebSocketLibrary()
+	p.linkOwnPackage()
 	p.proposeServices()
 	p.useTools()
 	p.readPydanticSettings()

@@ -53,6 +53,11 @@ var tools = []detect.Tool{
 		Obstacle: "only this code creates the tables, and it deletes all rows first, so no job runs it; " +
 			"unless the program does, run it once yourself",
 	},
+	{
+		Name: "Alembic without settings", Libraries: "alembic", Files: "alembic/env.py",
+		Obstacle: "no job applies these migrations, because the folder of the program has no alembic.ini; " +
+			"move that file there, and correct its script_location",
+	},
 
 	{
 		Name: "Celery", Task: detect.Work, Libraries: "celery", Code: celeryCreation,

@@ -1,0 +1,38 @@
+package all_test
+
+import (
+	"testing"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+func TestAPartMayImportThroughTheNameOfItsFolder(t *testing.T) {
+	const link = "ln -s /app /home/app/backend"
+	project := func(module string) texts {
+		return texts{
+			"requirements.txt": "fastapi\nuvicorn\n",
+			"main.py":          "from backend.routes import router\napp = FastAPI()\n",
+			module:             "router = APIRouter()\n",
+		}
+	}
+
+	expectParts(t, describeBuild(t, detect.Choices{IsPart: true}, project("routes.py")).dockerfile, link)
+	expectParts(t, describeBuild(t, detect.Choices{IsPart: true}, project("backend/routes.py")).dockerfile, "!"+link)
+}
+
+func TestADatabaseInMemoryIsAFinding(t *testing.T) {
+	for settings, want := range (texts{
+		"spring.datasource.url=jdbc:h2:mem:shop\n":  "application.properties:1: this database is in memory",
+		"#spring.datasource.url=jdbc:h2:mem:shop\n": "!in memory",
+	}) {
+		b := describeBuild(t, detect.Choices{}, texts{
+			"pom.xml": "<project><parent><artifactId>spring-boot-starter-parent</artifactId></parent><build><plugins>" +
+				"<plugin><artifactId>spring-boot-maven-plugin</artifactId></plugin></plugins></build></project>",
+			"src/main/java/App.java": "@SpringBootApplication class App { public static void main(String[] a) {} }",
+
+			"src/main/resources/application.properties": settings,
+		})
+
+		expectParts(t, b.findings, want)
+	}
+}
