@@ -214,6 +214,50 @@ func TestSQLJobOfAPartWithItsOwnDockerfileIsNotReportedAsMissing(t *testing.T) {
 	p.wantNotIn(report, "is missing")
 }
 
+func TestSQLFilesOutsideOfTheParts(t *testing.T) {
+	const table = "CREATE TABLE notes (id int);\n"
+	const plainServer = `{"scripts": {"start": "node index.js"}, "dependencies": {"express": "^5", "pg": "^8"}}`
+
+	for name, c := range map[string]struct {
+		files       files
+		job, copies string
+	}{
+		"a file at the root": {files{"init.sql": table}, "load init.sql", "init.sql"},
+		"a folder beside the parts": {
+			files{"database/schema.sql": table, "database/seed.sql": "INSERT INTO notes VALUES (1);"},
+			"roboconf exec postgresql <database/seed.sql", "database/schema.sql",
+		},
+		"migrations": {files{"db/migrations/1_notes.sql": table}, "apply the new files in db/migrations/", "db/migrations"},
+		"a part with its own Dockerfile": {
+			files{"init.sql": table, "api/Dockerfile": "FROM node\nCOPY . .\nCMD node index.js\n"},
+			"load init.sql", "init.sql",
+		},
+		"the part has its own file":  {files{"init.sql": table, "api/own.sql": table}, "load api/own.sql", ""},
+		"another part has the files": {files{"init.sql": table, "ws/own.sql": table}, "load ws/own.sql", ""},
+		"the code creates the tables": {
+			files{"init.sql": table, "api/index.js": "db.query('create table notes'); app.listen(process.env.PORT)"}, "", "",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := project{t, realTempDir(t)}
+			p.write(twoServers(files{"api/package.json": plainServer}))
+			p.write(c.files)
+
+			report := p.report(InitOptions{})
+			p.wantIn(report, c.job)
+			if c.copies == "" {
+				p.wantNotIn(report, "init.sql")
+				return
+			}
+
+			p.wantNotIn(report, "ws-schema")
+			p.init(InitOptions{})
+			p.wantText("roboconf/Dockerfile.api-schema", " "+c.copies+" ")
+			p.wantText("roboconf/graph/ApiSchema/recipe.properties", "build = .\n", "api, ws, frontend\n")
+		})
+	}
+}
+
 func TestServicesWaitForAPlainDatabase(t *testing.T) {
 	const file = `services:
   web: {image: shop, depends_on: [db, checked, api]}

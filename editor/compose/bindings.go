@@ -222,7 +222,13 @@ func (c *conversion) bindServices(p *program, base *types.ServiceConfig) error {
 			}
 
 			c.addFile(p.generatedFile(detect.SchemaProcess), text)
-			p.schema = &process{name: detect.SchemaProcess, sqlFile: need.Schema, variables: types.MappingWithEquals{}}
+			p.hasSharedSchema = need.IsSchemaShared
+			p.schema = &process{
+				name:      detect.SchemaProcess,
+				sqlFile:   p.Part.SchemaPath(need),
+				variables: types.MappingWithEquals{},
+			}
+
 			for name, text := range need.Service.SchemaVariables() { // the order does not matter
 				p.schema.variables[name] = new(fillPlaceholders(text))
 			}

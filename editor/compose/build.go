@@ -68,12 +68,17 @@ func (c *conversion) convertBuild(s *service) {
 		}
 	}
 
-	if s.program != nil && s.program.isGenerated() {
-		c.convertGenerated(s)
+	isSchemaJob := s.program != nil && s.program.sqlFiles[s.Name] != ""
+	if isSchemaJob && s.program.hasSharedSchema {
+		c.convertGenerated(s, c.partFolders())
 		return
 	}
 
-	isSchemaJob := s.program != nil && s.program.sqlFiles[s.Name] != ""
+	if s.program != nil && s.program.isGenerated() {
+		c.convertGenerated(s, s.program.Part.Excluded)
+		return
+	}
+
 	if d, file := c.serviceDockerfile(s); d == nil && file != "" && !isSchemaJob {
 		c.note(s.Name, ToDo, "build", "%s is missing, so the image cannot be built", c.lines.displayName(file))
 		if len(s.Profiles) == 0 {

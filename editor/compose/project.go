@@ -56,8 +56,9 @@ type program struct {
 	isLive          bool
 	// schedulers lists the processes of which two must never run.
 	schedulers []string
-	// schema is the job that creates the tables, or nil.
-	schema *process
+	// schema is the job that creates the tables, or nil. hasSharedSchema is set if its files are outside of the part.
+	schema          *process
+	hasSharedSchema bool
 	// component is the name of a component that only the processes of this program extend, or "" if there is none.
 	component string
 	// routes is nil unless the program is one of several behind the balancer.
@@ -168,6 +169,12 @@ func (c *conversion) addProgram(p *program) error {
 
 	for _, f := range p.Project.Findings {
 		c.noteAt(Position(p.Part.Locate(f.At)), "", fateOf(f), "", "%s", f.Text)
+	}
+
+	if shared := p.Project.Shared; shared != nil {
+		for _, f := range shared.Findings {
+			c.noteAt(Position(f.At), "", fateOf(f), "", "%s", f.Text)
+		}
 	}
 
 	return nil
@@ -318,11 +325,7 @@ func (c *conversion) addProcesses(p *program, base types.ServiceConfig, d *docke
 
 		switch {
 		case proc.sqlFile != "":
-			s.Build = &types.BuildConfig{
-				Context:    p.dir,
-				Dockerfile: escapeDollars(relativePath(p.dir, filepath.Join(c.source.Model, p.generatedFile(proc.name)))),
-			}
-
+			s.Build = c.schemaBuild(p)
 			s.Environment = proc.variables
 			s.EnvFiles = nil
 			s.Volumes = nil
@@ -400,10 +403,11 @@ func (p *program) setCommand(s *types.ServiceConfig, d *dockerfile, line string)
 	}
 }
 
-// convertGenerated sets the keys of a process whose Dockerfile is generated.
-func (c *conversion) convertGenerated(s *service) {
+// convertGenerated sets the keys of a process whose Dockerfile is generated. Its build does not get the excluded
+// folders.
+func (c *conversion) convertGenerated(s *service, excluded []string) {
 	s.setKey(image.KeyBuildFiles, "git")
-	s.setNonEmpty(image.KeyBuildWithout, escapeDollars(formatList(s.program.Part.Excluded)))
+	s.setNonEmpty(image.KeyBuildWithout, escapeDollars(formatList(excluded)))
 	s.setKey(image.KeyBuildMirrors, "true")
 	if s.Name == s.program.web {
 		s.setKey(image.KeyWeb, strconv.Itoa(int(s.program.Port)))

@@ -49,6 +49,27 @@ func (c *conversion) configureDetected(p *program, s *types.ServiceConfig, proc 
 	}
 }
 
+// schemaBuild returns the build of the job that loads a program's SQL files.
+func (c *conversion) schemaBuild(p *program) *types.BuildConfig {
+	context := p.dir
+	if p.hasSharedSchema {
+		context = c.dir
+	}
+
+	file := filepath.Join(c.source.Model, p.generatedFile(detect.SchemaProcess))
+	return &types.BuildConfig{Context: context, Dockerfile: escapeDollars(relativePath(context, file))}
+}
+
+// partFolders returns the folders below the root that have the code of a part.
+func (c *conversion) partFolders() (folders []string) {
+	for _, p := range c.programs {
+		if p.Part.Folder != "." {
+			folders = append(folders, p.Part.Folder)
+		}
+	}
+	return folders
+}
+
 // serverAppliesMigrations reports whether the database of the Compose file loads the program's migrations when it is
 // created, and adds a finding if so. The detection of a part cannot see that file.
 func (c *conversion) serverAppliesMigrations(p *program, b Binding) bool {
@@ -56,12 +77,12 @@ func (c *conversion) serverAppliesMigrations(p *program, b Binding) bool {
 		return false
 	}
 
-	dir := filepath.Join(p.dir, b.Schema)
+	dir := filepath.Join(c.dir, p.Part.SchemaPath(b.Need))
 	for _, v := range c.project.Services[b.Server].Volumes {
 		_, isMigration := detect.CutDir(filepath.ToSlash(v.Source), filepath.ToSlash(dir))
 		if isMigration && strings.HasPrefix(v.Target, "/docker-entrypoint-initdb.d") {
 			c.note(b.Server, Changed, "", "it only loads %s into a new database, so later files are not applied; "+
-				"to apply them, write into a Procfile: release: COMMAND", p.Part.Path(b.Schema))
+				"to apply them, write into a Procfile: release: COMMAND", p.Part.SchemaPath(b.Need))
 			return true
 		}
 	}

@@ -139,6 +139,9 @@ type Choices struct {
 	Volumes map[string]string
 	// OuterSample holds the settings that the root of a repository suggests for its parts; see Project.Sample.
 	OuterSample []Setting
+	// Shared holds the files of the repository that belong to no part, or is nil. A part that has no way to create its
+	// tables looks for SQL files there.
+	Shared *Project
 	// IsPart is set if the project is one of the parts of a repository.
 	IsPart bool
 	// EarlierModel is set for a model that version 0.4 or older created. It keeps its meaning, so what a new model

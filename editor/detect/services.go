@@ -133,6 +133,8 @@ type Need struct {
 	// Schema is the SQL file that creates the tables, or a folder of migrations with a trailing slash. It is "" if the
 	// program creates them itself, or has none.
 	Schema string
+	// IsSchemaShared is set if Schema is in Choices.Shared, and so relative to the repository.
+	IsSchemaShared bool
 }
 
 // Need proposes a service, unless it is proposed already.

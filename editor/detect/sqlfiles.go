@@ -126,9 +126,9 @@ func (p *Project) findApplier(dir string) (at Place, found bool) {
 	return Place{}, false
 }
 
-// findSQLFiles returns what SchemaProcess loads into a database: a folder of migrations with a trailing slash, a single
-// file, or "". s is "" if the application has no database server.
-func (p *Project) findSQLFiles(d *Description, s Service) string {
+// findSQLFiles returns what SchemaProcess loads into a database; see Need for the results. s is "" if the application
+// has no database server.
+func (p *Project) findSQLFiles(d *Description, s Service) (schema string, isShared bool) {
 	dir := ""
 	if d.migration == nil && !d.migratesItself {
 		dir = p.findMigrationFolder(s)
@@ -145,17 +145,17 @@ func (p *Project) findSQLFiles(d *Description, s Service) string {
 			p.Note(Place{File: dir}, "nothing applies these migrations; to add a job for them, run roboconf init --reset")
 		default:
 			p.noteUnnumberedFiles(dir)
-			return dir + "/"
+			return dir + "/", false
 		}
 
 		if !p.KeepsProcesses() {
-			return ""
+			return "", false
 		}
 	}
 
 	hasOtherWay := d.migratesItself || d.migration != nil
 	if s == "" || (hasOtherWay && !p.KeepsProcesses()) {
-		return ""
+		return "", false
 	}
 
 	return p.findSchema(s)

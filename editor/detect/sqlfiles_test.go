@@ -26,11 +26,11 @@ func TestEachSQLToolHasAnExample(t *testing.T) {
 		}
 
 		files := []string{"db/changes/" + e.file, "CREATE TABLE birds (id int);"}
-		if got := projectOf(files...).findSQLFiles(&Description{}, PostgreSQL); got != "db/changes/" {
+		if got, _ := projectOf(files...).findSQLFiles(&Description{}, PostgreSQL); got != "db/changes/" {
 			t.Errorf("%s: the job applies %q", tool.name, got)
 		}
 
-		if got := projectOf(append(files, "main.go", e.call)...).findSQLFiles(&Description{}, PostgreSQL); got != "" {
+		if got, _ := projectOf(append(files, "main.go", e.call)...).findSQLFiles(&Description{}, PostgreSQL); got != "" {
 			t.Errorf("%s: the job applies %q, although the program does", tool.name, got)
 		}
 

@@ -41,9 +41,15 @@ func (p *Project) chooseSQLFiles(d *Description) {
 		return
 	}
 
-	d.Needs[at].Schema = p.findSQLFiles(d, d.Needs[at].Service)
-	if d.Needs[at].Schema != "" && d.seed == nil {
-		p.noteSeedFile(d.Needs[at])
+	need := &d.Needs[at]
+	need.Schema, need.IsSchemaShared = p.findSQLFiles(d, need.Service)
+
+	switch {
+	case need.Schema == "" || d.seed != nil:
+	case need.IsSchemaShared:
+		p.Shared.noteSeedFile(*need)
+	default:
+		p.noteSeedFile(*need)
 	}
 }
 
@@ -85,27 +91,43 @@ var (
 	}
 )
 
-// findSchema returns the single SQL file that users would load by hand, or "" if there is none.
-func (p *Project) findSchema(s Service) string {
-	files := slices.DeleteFunc(p.Glob("*.sql", "*/*.sql", "*/*/*.sql"), func(name string) bool {
+// findSchema returns the SQL that users would load by hand, or "" if there is none. See Need for the results.
+func (p *Project) findSchema(s Service) (schema string, isShared bool) {
+	suffixes := append([]string{".java", ".kt", ".php", ".properties", ".json", "application.yml"}, sourceSuffixes...)
+	if len(p.Search(makesTables, suffixes...)) > 0 {
+		return "", false
+	}
+
+	if files := p.schemaFiles(s); len(files) > 0 {
+		return p.chooseSchemaFile(files), false
+	}
+
+	if shared := p.findSharedSQL(s); shared != "" {
+		return shared, true
+	}
+
+	readme := p.First(readmeNames...)
+	if statement := createTable.FindString(p.Code(readme)); statement != "" {
+		p.Warn(p.Find(readme, statement),
+			"nothing creates these tables; save the statements as schema.sql, and run roboconf init again")
+	} else {
+		p.warnOfMissingTable()
+	}
+
+	return "", false
+}
+
+// schemaFiles returns the SQL files that create tables in a database, and are no migrations.
+func (p *Project) schemaFiles(s Service) []string {
+	return slices.DeleteFunc(p.Glob("*.sql", "*/*.sql", "*/*/*.sql"), func(name string) bool {
 		return notSchema.MatchString(name) || !createTable.MatchString(p.Code(name)) ||
 			foreignSyntax[s].MatchString(p.Code(name))
 	})
+}
 
-	readme := p.First(readmeNames...)
-	readmeStatement := createTable.FindString(p.Code(readme))
-	suffixes := append([]string{".java", ".kt", ".php", ".properties", ".json", "application.yml"}, sourceSuffixes...)
-	hasSchema := len(files) > 0 || readmeStatement != ""
-	if len(p.Search(makesTables, suffixes...)) > 0 {
-		return ""
-	}
-	if !hasSchema {
-		p.warnOfMissingTable()
-		return ""
-	}
+// chooseSchemaFile returns the only one of the files, or else the one named schema.sql, or else "".
+func (p *Project) chooseSchemaFile(files []string) string {
 	if len(files) == 0 {
-		p.Warn(p.Find(readme, readmeStatement),
-			"nothing creates these tables; save the statements as schema.sql, and run roboconf init again")
 		return ""
 	}
 

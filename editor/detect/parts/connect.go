@@ -23,6 +23,16 @@ func foreignFolders(c candidate, candidates []candidate) (folders []string) {
 	return folders
 }
 
+// programFolders returns the folders below the root that have a program, whether it is started or not.
+func programFolders(candidates []candidate) (folders []string) {
+	for _, c := range candidates {
+		if c.leftOut != reasonNoProgram && c.folder != "." {
+			folders = append(folders, c.folder)
+		}
+	}
+	return folders
+}
+
 // excludedFolders returns the value of detect.Part.Excluded, so that an edit of one part does not rebuild another.
 func (r Repository) excludedFolders(c candidate, candidates []candidate) (excluded []string) {
 	own := r.project(c.folder, foreignFolders(c, candidates), detect.Choices{})
@@ -97,6 +107,8 @@ func isNameTaken(name string, parts []Part) bool {
 
 // connect adjusts the descriptions of the parts to each other.
 func connect(parts []Part) {
+	assignSharedSQL(parts)
+
 	for n, p := range parts {
 		dropSharedMigration(p, parts[:n])
 
@@ -104,6 +116,31 @@ func connect(parts []Part) {
 			if p.Description.Role() == detect.Server && p.Dockerfile == "" && servesPagesOf(p, front) {
 				dir, _ := filepath.Rel(p.Dir, front.Path(front.Description.PagesDir)) // both are relative
 				p.Description.ProvidePagesFolder(filepath.ToSlash(dir))
+			}
+		}
+	}
+}
+
+// assignSharedSQL leaves the SQL files outside of the parts to the first part that uses such a database. No part gets
+// them if one has its own migrations, because both would create the same tables.
+func assignSharedSQL(parts []Part) {
+	usesSQL := func(n detect.Need) bool { return n.Service.IsSQL() }
+	hasOwnSQL := func(n detect.Need) bool { return n.Schema != "" && !n.IsSchemaShared }
+
+	first := slices.IndexFunc(parts, func(p Part) bool { return slices.ContainsFunc(p.Description.Needs, usesSQL) })
+	hasMigrations := slices.ContainsFunc(parts, func(p Part) bool {
+		return p.Description.Release != "" || slices.ContainsFunc(p.Description.Needs, hasOwnSQL)
+	})
+
+	for n, p := range parts {
+		if n == first && !hasMigrations {
+			continue
+		}
+
+		p.Project.Shared = nil // the tables of a part with its own Dockerfile are only decided later
+		for k, need := range p.Description.Needs {
+			if need.IsSchemaShared {
+				p.Description.Needs[k].Schema = ""
 			}
 		}
 	}
