@@ -105,6 +105,9 @@ func (p *project) chooseManager() packageManager {
 	packages := p.readLockedPackages(m)
 	m.frozen = m.lockFile != "" && p.checkLockFile(m) && p.checkIndirectDependencies(m, packages)
 	m.peerOption = p.peerOption(packages)
+	if m.lockFile == "" && p.bunLockFile() != "" && !p.EarlierModel {
+		m.peerOption = "--force" // Bun only warns of peer dependencies that conflict
+	}
 
 	return m
 }
@@ -140,8 +143,10 @@ func (p *project) declaredManager() (tool, string) {
 	return tool(name), wanted
 }
 
+func (p *project) bunLockFile() string { return p.First("bun.lock", "bun.lockb") }
+
 func (p *project) managerWithoutLock() tool {
-	if lock := p.First("bun.lock", "bun.lockb"); lock != "" {
+	if lock := p.bunLockFile(); lock != "" {
 		p.Note(detect.Place{File: lock},
 			"Bun is not supported, so its versions are not used; commit a package-lock.json")
 	}
