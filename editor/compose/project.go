@@ -335,9 +335,8 @@ func (c *conversion) addProcesses(p *program, base types.ServiceConfig, d *docke
 			p.sqlFiles = map[string]string{s.Name: proc.sqlFile}
 
 		case proc.name == detect.WebProcess && p.isGenerated():
-			port := strconv.Itoa(int(p.Port))
-			s = c.withPublishedPorts(s, []string{port})
-			s.Environment["PORT"] = &port
+			s = c.withPublishedPorts(s, []string{strconv.Itoa(int(p.Port))})
+			s.Environment["PORT"] = new(p.PortValue())
 			p.web = s.Name
 
 		case proc.name == detect.WebProcess:

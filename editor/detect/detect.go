@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -53,8 +54,10 @@ type Description struct {
 	HasPages bool
 	// PagesDir is the folder of the static pages, or "" for any other program. The build may create it.
 	PagesDir string
-	// Port is the value of PORT. It defaults to DefaultPort.
+	// Port is the port in PORT. It defaults to DefaultPort.
 	Port uint16
+	// PortIsAddress is set if the program expects a colon before that port.
+	PortIsAddress bool
 	// Host is the host name under which the program answers, if it refuses 127.0.0.1.
 	Host string
 	// Release is a command that runs to completion before the program starts, such as a migration. The release line of
@@ -110,6 +113,14 @@ type Description struct {
 	// directory of its image.
 	generated *Description
 	ownDir    string
+}
+
+// PortValue returns the value of the variable PORT.
+func (d *Description) PortValue() string {
+	if d.PortIsAddress {
+		return ":" + strconv.Itoa(int(d.Port))
+	}
+	return strconv.Itoa(int(d.Port))
 }
 
 // DefaultPort is the port of a program whose language has no usual one.

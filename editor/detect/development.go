@@ -50,7 +50,7 @@ func (d *Description) DevelopmentDockerfile() (string, error) {
 	text, err := renderDockerfile(strings.Join(d.Summary, ", "), d.debian, dev.Stages,
 		If(runsProcesses, d.dataSteps()),
 		If(keepsFiles, instruction("LABEL %s=true", image.LabelKeepFiles)),
-		If(dev.Live && !d.Worker, instruction("ENV PORT=%d", d.Port), instruction("EXPOSE %d", d.Port)),
+		If(dev.Live && !d.Worker, instruction("ENV PORT=%s", d.PortValue()), instruction("EXPOSE %d", d.Port)),
 		If(hasUsualCommand, instruction("CMD %s", jsonArray(Command(d.Start)))),
 	)
 

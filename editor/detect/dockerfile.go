@@ -246,7 +246,7 @@ func (d *Description) Dockerfile() (string, error) {
 	return renderDockerfile(strings.Join(d.Summary, ", "), d.debian, d.stagesWithVariables(),
 		d.dataSteps(),
 		instruction("LABEL %s=true", image.LabelKeepFiles),
-		If(!d.Worker, instruction("ENV PORT=%d", d.Port), instruction("EXPOSE %d", d.Port)),
+		If(!d.Worker, instruction("ENV PORT=%s", d.PortValue()), instruction("EXPOSE %d", d.Port)),
 		If(d.Start != "", instruction("CMD %s", jsonArray(Command(d.Start)))),
 	)
 }

@@ -78,6 +78,7 @@ func Describe(p *detect.Project) *detect.Description {
 		d.Worker = chosen.serves == never
 	}
 
+	d.PortIsAddress = !p.EarlierModel && expectsAddressInPort(p, d)
 	proposeServices(p, w, d)
 	outputs = useTools(p, w, d, all, outputs)
 	d.Stages = buildStages(p, w, v, outputs, runsGo)
