@@ -80,6 +80,9 @@ var readForms = []readForm{
 	form(".py", "environ", `environ\[`+quotedName+`\]([ \t]*=?=?)`, regexp.MustCompile(`^[ \t]*(==)?$`)),
 	form(".py", "env", `(?:getenv|environ\.get)\(\s*`+quotedName+`(\)\.\w+\()?`,
 		regexp.MustCompile(`^\)\.(split|lower|strip|replace)\(`)),
+	// None can be neither joined to a text nor converted to a number.
+	form(".py", "env", `(?:["'] *\+ *|\b(?:int|float)\()os\.(?:getenv|environ\.get)\(`+quotedName+`(\) *(?:or\b|if\b)?)`,
+		regexp.MustCompile(`^\) *$`)),
 	// django-environ, environs, python-decouple and Starlette
 	form(".py", "", `\b(?:env(?:\.(?:str|int|bool|list|url))?|config)\(\s*`+quotedName+`(.*)`, noDefault),
 
