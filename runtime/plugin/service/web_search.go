@@ -28,6 +28,7 @@ const (
 	unavailableTimeout = 30 * time.Second // with the statuses 502 to 504, which servers send while they start
 	quietStartTimeout  = 20 * time.Second // without a socket, output or CPU use
 	idleStartTimeout   = 45 * time.Second // without a socket or CPU use
+	compileTimeout     = 2 * time.Minute  // without a response, but with CPU use
 )
 
 // portTestTime is how long a socket at the web port may be a mere test of whether the port is free, unless it answers.
@@ -94,7 +95,13 @@ func (s *webSearch) takeDueEndpoints(age time.Duration) (list []*endpoint) {
 	for _, e := range s.endpoints {
 		again := (e == s.chosen && s.decidesReadiness && !s.isServing) ||
 			(s.chosen == nil && e.response.kind <= timedOut)
-		switch pause := retryPause(e.lastResponseAt - e.firstResponseAt); {
+
+		pause := retryPause(e.lastResponseAt - e.firstResponseAt)
+		if e == s.chosen && e.response.kind == timedOut {
+			pause = 0 // the request itself was the pause
+		}
+
+		switch {
 		case e.requestPending, e != best && (s.chosen != nil || (best != nil && s.isExpected(best)) || s.isDebugger(e)):
 		case e.response.kind == notRequested, again && age-e.lastResponseAt >= pause:
 			e.requestPending = true
@@ -120,6 +127,11 @@ func (e *endpoint) recordResponse(age time.Duration, resp response) {
 	e.outputOffset = e.response.outputOffset
 	e.response = resp
 	e.lastResponseAt = age
+}
+
+// isCompiling reports whether the program may still be preparing its first response, as webpack does for a large project.
+func (e *endpoint) isCompiling(o observation) bool {
+	return e.response.kind == timedOut && o.idle < quietStartTimeout/4 && o.age-e.openedAt < compileTimeout
 }
 
 // isExpected reports whether an endpoint has the web port, or the address that was chosen last.
@@ -222,6 +234,7 @@ func (s *webSearch) evaluate(o observation) (agent.ServiceState, error) {
 			o.silence >= startTimeout || o.age >= maxStartTime
 	case !s.isServing && s.decidesReadiness:
 		overdue, err = s.responseError(e)
+		overdue = overdue && !e.isCompiling(o)
 	}
 
 	if s.timeout > 0 && (s.chosen == nil || s.chosen.response.kind != hostRefused) {

@@ -85,7 +85,16 @@ func TestSearchOfTheWebPort(t *testing.T) {
 		},
 		"no answer": {
 			servers: only(web, timedOut),
-			want:    "0s: it listens on 0.0.0.0:8000, but does not answer GET /",
+			want:    "5s: it listens on 0.0.0.0:8000, but does not answer GET /",
+		},
+		"it compiles before it answers": {
+			behaviour: behaviour{idle: 40 * s},
+			servers:   late(40*s, []server{{web, 0, 40 * s, response{kind: timedOut}}}),
+			want:      "40s: ready at " + web,
+		},
+		"it computes, and never answers": {
+			behaviour: behaviour{idle: never}, servers: only(web, timedOut),
+			want: "2m0s: it listens on 0.0.0.0:8000, but does not answer GET /",
 		},
 		"workers fail": {
 			servers: only(web, connClosed),
