@@ -151,7 +151,7 @@ func (r Repository) programFolders() (dirs []string) {
 
 		seen[dir] = true
 		hasDockerfile := r.dockerfileIn(dir) != "" && (dir == "." || IsUsualName(path.Base(dir)))
-		if r.manifestIn(dir) != "" || hasDockerfile || r.hasServerWithoutManifest(dir) {
+		if r.manifestIn(dir) != "" || hasDockerfile || r.hasServerWithoutManifest(dir) || r.hasGoWithoutModule(dir) {
 			dirs = append(dirs, dir)
 		}
 	}
@@ -184,6 +184,12 @@ func (r Repository) hasServerWithoutManifest(dir string) bool {
 
 	p := r.project(dir, nil, detect.Choices{})
 	return len(p.Glob("*.py")) > 0 && len(p.Search(pythonServer, ".py")) > 0
+}
+
+// hasGoWithoutModule reports whether a folder at the top with a usual name has a program in Go that no go.mod covers.
+func (r Repository) hasGoWithoutModule(dir string) bool {
+	isCovered := r.has("go.mod") || r.has("main.go") || r.Dockerfile != ""
+	return !isCovered && path.Dir(dir) == "." && IsUsualName(dir) && r.has(dir+"/main.go")
 }
 
 func (r Repository) newCandidate(dir string) candidate {

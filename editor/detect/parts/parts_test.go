@@ -108,6 +108,11 @@ func TestLayouts(t *testing.T) {
 			want:  []string{"backend: server in backend", "frontend: front end in frontend"},
 		},
 		{
+			name:  "a server in Go without a module",
+			files: []files{in("frontend", vite), {"backend/main.go": goServer["main.go"]}},
+			want:  []string{"backend: server in backend", "frontend: front end in frontend"},
+		},
+		{
 			name:  "a server without a manifest",
 			files: []files{in("frontend", vite), {"Backend/app.py": "from flask import Flask\napp = Flask(__name__)\n"}},
 			want:  []string{"backend: server in Backend", "frontend: front end in frontend"},
