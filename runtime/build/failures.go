@@ -86,6 +86,11 @@ var knownFailures = []knownFailure{
 			"and keep the lock file that it writes"),
 	},
 	{
+		regexp.MustCompile(`django/conf/__init__\.py", line \d+, in __init__`),
+		i18n.Textf("Django's settings fail in the build, which does not get the program's variables; if they need one, " +
+			"add this line to the Dockerfile before that step: ARG NAME=unused"),
+	},
+	{
 		regexp.MustCompile(`(debian\.org|debian-security)\S* .*(does not have a Release file|is expired|404 +Not Found)`),
 		i18n.Textf("the base image has a release of Debian whose packages are gone; choose a newer version, " +
 			"or a tag that ends with -bookworm"),

@@ -168,6 +168,7 @@ func TestAFailedBuildNamesTheCause(t *testing.T) {
 		"Treating warnings as errors because process.env.CI = true.":           "CI=false",
 		"  code: 'ERR_OSSL_EVP_UNSUPPORTED'":                                   "write 16 into .nvmrc",
 		`Could not resolve "./components/navbar" from "src/App.jsx"`:           "upper and lower case",
+		`File "site-packages/django/conf/__init__.py", line 166, in __init__`:  "ARG NAME=unused",
 		"pyproject.toml changed significantly since poetry.lock was":           "lock command",
 		"E: The repository 'http://deb.debian.org/debian buster Release' " +
 			"does not have a Release file.": "ends with -bookworm",
