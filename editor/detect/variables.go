@@ -28,6 +28,7 @@ func (d *Description) urlVariables(p *Project, s Service) []string {
 		for _, m := range p.Search(passedToDriver) {
 			names = append(names, m.Groups[1])
 		}
+		names = append(names, d.suggestedMongoVariables(p)...)
 	}
 
 	if slices.ContainsFunc(names, p.readsVariable) {
@@ -54,6 +55,22 @@ func (d *Description) urlVariables(p *Project, s Service) []string {
 
 	return append(names,
 		slices.DeleteFunc(unusual, func(name string) bool { return isForTests(name) || !p.mentionsName(name) })...)
+}
+
+// suggestedMongoVariables returns the usual variables of SQL databases to which the sample of .env gives a URL of
+// MongoDB, if the program has drivers for both.
+func (d *Description) suggestedMongoVariables(p *Project) (names []string) {
+	if p.EarlierModel || !d.needsSQL() || !d.needs(MongoDB) {
+		return nil
+	}
+
+	for _, s := range p.Sample(d) {
+		if strings.HasPrefix(s.Value, "mongodb") && slices.Contains(strings.Fields(sqlURLs), s.Name) {
+			names = append(names, s.Name)
+		}
+	}
+
+	return names
 }
 
 func isForTests(variable string) bool { return strings.Contains(variable, "TEST") }
@@ -151,6 +168,12 @@ func (d *Description) Bindings(p *Project, s Service) map[string]string {
 
 	variables[urls[0]] = url
 	maps.Copy(variables, d.Variables[s])
+	if s.IsSQL() {
+		for _, name := range d.suggestedMongoVariables(p) {
+			delete(variables, name)
+		}
+	}
+
 	p.keepSchemes(s, variables, d.Variables[s][urls[0]] != "")
 	maps.DeleteFunc(variables, func(_, value string) bool { return value == "" })
 

@@ -54,6 +54,18 @@ func TestVariablesOfAService(t *testing.T) {
 	}
 }
 
+func TestSampleDecidesBetweenTwoDatabases(t *testing.T) {
+	p := projectOf("a.js", "config.get('DATABASE_URI')", ".env.example", "DATABASE_URI=mongodb://localhost/shop")
+	d := &Description{Needs: []Need{{Service: PostgreSQL}, {Service: MongoDB}}}
+
+	if got := d.Bindings(p, MongoDB); got["DATABASE_URI"] == "" {
+		t.Errorf("MongoDB only sets %v", got)
+	}
+	if got := d.Bindings(p, PostgreSQL); got["DATABASE_URI"] != "" {
+		t.Errorf("PostgreSQL sets %v", got)
+	}
+}
+
 func TestVariablesThatADriverGetsAsOptions(t *testing.T) {
 	const pool = "createPool({\n user: process.env.USER,\n database: process.env.NAME,\n host: process.env.HOST,\n" +
 		" port: Number(process.env.PORT),\n password: process.env.PASSWORD\n})\n"
