@@ -72,3 +72,27 @@ func TestTheBalancerSendsTheOriginThatAServerExpects(t *testing.T) {
 		}
 	}
 }
+
+func TestASpringAPIThatAnswersUnknownPathsWith500(t *testing.T) {
+	const handler = "@ExceptionHandler(Exception.class) String all() {}\n"
+	const pom = "<project><parent><artifactId>spring-boot-starter-parent</artifactId></parent><artifactId>a</artifactId>" +
+		"<dependencies><dependency><artifactId>spring-boot-starter-web</artifactId></dependency></dependencies>" +
+		"<build><plugins><plugin><artifactId>spring-boot-maven-plugin</artifactId></plugin></plugins></build></project>"
+
+	for code, checksPortOnly := range map[string]bool{
+		"class A {}": false,
+		handler:      true,
+		handler + `@RequestMapping("/api/books") class B { @GetMapping("/") }`: true,
+		handler + `@GetMapping("/")`:                                  false,
+		handler + "@ExceptionHandler(NoResourceFoundException.class)": false,
+	} {
+		p := initProject(t, files{
+			"pom.xml":              pom,
+			"src/main/java/A.java": "@SpringBootApplication class A { public static void main(String[] a) {} }",
+			"src/main/java/B.java": code,
+		}, InitOptions{})
+		if recipe := p.read(webRecipe); strings.Contains(recipe, "ready = tcp") != checksPortOnly {
+			t.Errorf("for %q, the recipe is:\n%s", code, recipe)
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/services"
 )
 
@@ -163,6 +164,23 @@ func (c *conversion) publishPorts(s *service) {
 	} else {
 		s.setNonEmpty(image.KeyPorts, formatList(s.publishedPorts))
 	}
+
+	if !c.source.EarlierModel && s.failsAtRoot() {
+		s.setKey(load.KeyReady, "tcp") // Spring opens its port only when it has started
+	}
+}
+
+// failsAtRoot reports whether the service would get the check of a web program, and could never pass it.
+func (s *service) failsAtRoot() bool {
+	if s.HealthCheck != nil {
+		return false
+	}
+
+	if p := s.program; p != nil {
+		return s.Name == p.web && (s.isBackend || p.isGenerated()) && p.Project.FailsAtRoot()
+	}
+
+	return s.route != nil && s.route.project != nil && s.route.project.FailsAtRoot()
 }
 
 // balancerInstance is the template for the instances of the balancer. The timeout is long, because a program in

@@ -17,6 +17,8 @@ import (
 type Route struct {
 	Service string
 	routes.Backend
+
+	project *detect.Project // the code of a service of the Compose files
 }
 
 // findRoutes reads how the programs call each other, if several of them serve HTTP. It must be called before their

@@ -170,7 +170,7 @@ func (c *conversion) routePublished(p *routes.Part, backend *routes.Backend) {
 		c.directPorts = append(c.directPorts, port)
 	}
 
-	c.app.Routes = append(c.app.Routes, Route{Service: p.Service, Backend: *backend})
+	c.app.Routes = append(c.app.Routes, Route{Service: p.Service, Backend: *backend, project: p.Project})
 
 	for _, f := range p.Project.Findings {
 		c.noteAt(c.positionIn(p, f.At), p.Service, fateOf(f), "", "%s", f.Text)
