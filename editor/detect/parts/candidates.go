@@ -70,7 +70,7 @@ var (
 	partName = regexp.MustCompile(`(?i)(^|[-_.])(back-?end|server|api|front-?end|client|web|ui|workers?|scheduler|ws|` +
 		`sockets?|websockets?)($|[-_.])`)
 	// frontEndName matches the usual names of a folder with plain pages.
-	frontEndName = regexp.MustCompile(`(?i)^(front-?end|front|client|web|ui)$`)
+	frontEndName = regexp.MustCompile(`(?i)^(front-?end|front|fe|client|web|ui)$`)
 )
 
 // IsUsualName reports whether the folders of parts often have a name, such as backend or client.
@@ -142,6 +142,7 @@ func (r Repository) candidates() (found []candidate) {
 
 // programFolders returns the folders that have a manifest or a Dockerfile, each after the folders above it.
 func (r Repository) programFolders() (dirs []string) {
+	otherLanguages := r.otherLanguageFolders()
 	seen := map[string]bool{}
 	for _, name := range r.Files {
 		dir := path.Dir(name)
@@ -150,7 +151,8 @@ func (r Repository) programFolders() (dirs []string) {
 		}
 
 		seen[dir] = true
-		hasDockerfile := r.dockerfileIn(dir) != "" && (dir == "." || IsUsualName(path.Base(dir)))
+		isLikelyPart := dir == "." || IsUsualName(path.Base(dir)) || slices.Contains(otherLanguages, dir)
+		hasDockerfile := isLikelyPart && r.dockerfileIn(dir) != ""
 		if r.manifestIn(dir) != "" || hasDockerfile || r.hasServerWithoutManifest(dir) || r.hasGoWithoutModule(dir) {
 			dirs = append(dirs, dir)
 		}

@@ -73,7 +73,7 @@ func Find(r Repository) (Layout, error) {
 		}
 	}
 
-	layout.Findings = leftOutFindings(candidates)
+	layout.Findings = append(leftOutFindings(candidates), r.unbuiltFindings(candidates)...)
 	return layout, nil
 }
 

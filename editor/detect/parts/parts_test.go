@@ -230,6 +230,30 @@ func TestLayouts(t *testing.T) {
 			},
 		},
 		{
+			name: "other languages",
+			files: []files{in("frontend", vite), {
+				"Shop/Shop.csproj":     `<Project Sdk="Microsoft.NET.Sdk.Web">`,
+				"Shared/Shared.csproj": `<Project Sdk="Microsoft.NET.Sdk">`,
+				"search/Cargo.toml":    "[package]",
+				"search/src/main.rs":   "fn main() {}",
+				"search/Dockerfile":    "FROM rust\nCOPY . .\n",
+			}},
+			want: []string{
+				"search: server in search, with search/Dockerfile",
+				"frontend: front end in frontend",
+				"Shop/: not started: its language is not recognised; " +
+					"write a Dockerfile in this folder, and run roboconf init again",
+			},
+		},
+		{
+			name:  "submodules",
+			files: []files{in("api", express), {".gitmodules": "[submodule]\n\tpath = api\n[submodule]\n\tpath = client\n"}},
+			want: []string{
+				"api: server in api",
+				"client/: not started: this submodule is empty; run git submodule update --init, and then roboconf init again",
+			},
+		},
+		{
 			name:   "chosen parts",
 			files:  []files{in("backend", express), in("admin", vite), in("examples/shop", vite)},
 			chosen: []string{"backend/", `examples\shop`},

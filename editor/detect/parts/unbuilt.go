@@ -1,0 +1,68 @@
+package parts
+
+import (
+	"path"
+	"regexp"
+	"slices"
+
+	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/internal/i18n"
+)
+
+var (
+	// dotnetServer matches the project file of a server or a worker in .NET, and not that of a library.
+	dotnetServer = regexp.MustCompile(`Microsoft\.NET\.Sdk\.(Web|Worker)`)
+	// submodulePath matches a line of .gitmodules. Its group is the folder of a submodule.
+	submodulePath = regexp.MustCompile(`(?m)^\s*path *= *(.*\S)`)
+)
+
+// isOtherManifest reports whether a file is the manifest of a program in a language for which no Dockerfile is generated.
+func (r Repository) isOtherManifest(name string) bool {
+	switch base := path.Base(name); {
+	case path.Ext(base) == ".csproj":
+		return dotnetServer.MatchString(r.text(name))
+	case base == "Cargo.toml":
+		return r.has(path.Join(path.Dir(name), "src/main.rs"))
+	default:
+		return slices.Contains([]string{"mix.exs", "build.sbt", "project.clj", "deps.edn", "deno.json"}, base)
+	}
+}
+
+// otherLanguageFolders returns the folders below the root that have such a program.
+func (r Repository) otherLanguageFolders() (dirs []string) {
+	for _, name := range r.Files {
+		dir := path.Dir(name)
+		if dir != "." && r.isOtherManifest(name) && !skippedFolder.MatchString(dir) && !sideFolder.MatchString(dir) {
+			dirs = append(dirs, dir)
+		}
+	}
+
+	return dirs
+}
+
+// unbuiltFindings returns a finding for each folder that seems to have a part, but cannot be a candidate.
+func (r Repository) unbuiltFindings(candidates []candidate) (findings []detect.Finding) {
+	add := func(dir string, text i18n.Text) {
+		findings = append(findings, detect.Finding{At: detect.Place{File: dir + "/"}, Urgent: true, Text: text})
+	}
+
+	for _, dir := range r.otherLanguageFolders() {
+		isInCandidate := slices.ContainsFunc(candidates, func(c candidate) bool {
+			return c.folder == dir || (c.folder != "." && c.leftOut != reasonNoProgram && isBelow(dir, c.folder))
+		})
+		if !isInCandidate && r.Dockerfile == "" && !slices.Contains(r.Added, dir) {
+			add(dir, i18n.Textf("not started: its language is not recognised; "+
+				"write a Dockerfile in this folder, and run roboconf init again"))
+		}
+	}
+
+	root := r.project(".", nil, detect.Choices{})
+	for _, m := range submodulePath.FindAllStringSubmatch(root.Code(".gitmodules"), -1) {
+		if dir := m[1]; IsUsualName(path.Base(dir)) && !root.HasDir(dir) {
+			add(dir, i18n.Textf("not started: this submodule is empty; "+
+				"run git submodule update --init, and then roboconf init again"))
+		}
+	}
+
+	return findings
+}
