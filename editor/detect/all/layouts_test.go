@@ -23,11 +23,14 @@ func TestAPartMayImportThroughTheNameOfItsFolder(t *testing.T) {
 func TestADatabaseInMemoryIsAFinding(t *testing.T) {
 	for settings, want := range (texts{
 		"spring.datasource.url=jdbc:h2:mem:shop\n":  "application.properties:1: this database is in memory",
-		"#spring.datasource.url=jdbc:h2:mem:shop\n": "!in memory",
+		"#spring.datasource.url=jdbc:h2:mem:shop\n": "pom.xml:1: this database is in memory",
+
+		"#spring.datasource.url=jdbc:h2:mem:shop\nspring.datasource.url=jdbc:h2:file:./data/app\n": "!in memory",
 	}) {
 		b := describeBuild(t, detect.Choices{}, texts{
 			"pom.xml": "<project><parent><artifactId>spring-boot-starter-parent</artifactId></parent><build><plugins>" +
-				"<plugin><artifactId>spring-boot-maven-plugin</artifactId></plugin></plugins></build></project>",
+				"<plugin><artifactId>spring-boot-maven-plugin</artifactId></plugin></plugins></build>" +
+				"<dependencies><dependency><artifactId>h2</artifactId></dependency></dependencies></project>",
 			"src/main/java/App.java": "@SpringBootApplication class App { public static void main(String[] a) {} }",
 
 			"src/main/resources/application.properties": settings,

@@ -109,6 +109,10 @@ func proposeServices(p *detect.Project, d *detect.Description, m module, modules
 	embedded := slices.ContainsFunc(dependencies, func(d dependency) bool {
 		return embeddedDatabase.MatchString(d.artifact)
 	})
+	if m.framework.name == spring.name {
+		warnOfDefaultH2(p, dependencies)
+	}
+
 	mysqlScheme := "mysql"
 	for _, dep := range dependencies {
 		for _, driver := range drivers {
@@ -131,6 +135,19 @@ func proposeServices(p *detect.Project, d *detect.Description, m module, modules
 	}
 
 	useTools(p, d, dependencies)
+}
+
+// datasourceURL matches the address of a database, or a setting for it.
+var datasourceURL = regexp.MustCompile(`jdbc:|r2dbc:|datasource\.url|(?m)^ *datasource:`)
+
+// warnOfDefaultH2 adds a finding if no setting names a database, because Spring Boot then starts H2 in memory.
+func warnOfDefaultH2(p *detect.Project, dependencies []dependency) {
+	at := slices.IndexFunc(dependencies, func(d dependency) bool { return d.artifact == "h2" })
+	if at >= 0 && len(p.SearchActive(datasourceURL, ".properties", ".yml", ".yaml", ".java", ".kt")) == 0 {
+		p.Warn(dependencies[at].at, "this database is in memory, so each restart and each update loses its data; to keep it, "+
+			"write into application.properties: `spring.datasource.url=jdbc:h2:file:./data/app` and "+
+			"`spring.jpa.hibernate.ddl-auto=update`")
+	}
 }
 
 // keepH2Data moves the folder of an H2 database to a volume.
