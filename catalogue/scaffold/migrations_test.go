@@ -77,3 +77,30 @@ func TestMigrationsOfAComposeFileThatGetNoJob(t *testing.T) {
 		})
 	}
 }
+
+func TestSQLFilesThatAComposeFileDoesNotApply(t *testing.T) {
+	const finding = "api/migrations: api: nothing seems to apply these migrations"
+
+	for _, c := range []struct {
+		name, volumes, code string
+		isFinding           bool
+	}{
+		{"nothing applies them", "[]", "package main", true},
+		{"the program does", "[]", `m, err := migrate.New("file://migrations", url)`, false},
+		{"the database does", `["./api/migrations:/docker-entrypoint-initdb.d"]`, "package main", false},
+	} {
+		p := project{t, realTempDir(t)}
+		p.write(files{
+			"compose.yaml": "services:\n  api: {build: api}\n  db: {image: postgres, volumes: " + c.volumes + "}\n",
+
+			"api/Dockerfile":                "FROM golang\nCOPY . .\nCMD [\"/api\"]\n",
+			"api/go.mod":                    "module api\n",
+			"api/main.go":                   c.code,
+			"api/migrations/1_notes.up.sql": "CREATE TABLE notes (id int);",
+		})
+
+		if report := p.report(InitOptions{}); strings.Contains(report, finding) != c.isFinding {
+			t.Errorf("%s, and the report is:\n%s", c.name, report)
+		}
+	}
+}

@@ -11,6 +11,9 @@ import (
 	"github.com/roboconf/workbench/editor/detect"
 )
 
+// firstScriptsDir is the folder from which the official images of databases load files into a new database.
+const firstScriptsDir = "/docker-entrypoint-initdb.d"
+
 // addManualMigrations looks for migrations that the Compose files leave to the user. It adds a job for each that the
 // README lists as a step, and a finding for the others.
 func (c *conversion) addManualMigrations() {
@@ -33,6 +36,10 @@ func (c *conversion) addManualMigrations() {
 			c.noteAt(Position(p.Part.Locate(migration.At)), names[0], ToDo, "",
 				"nothing seems to apply the migrations; if tables are missing, run: roboconf exec %s -- %s",
 				names[0], migration.Command)
+		case migration.SQLDir != "" && !c.loadsFirstScripts():
+			c.noteAt(Position{File: p.Part.Path(migration.SQLDir)}, names[0], ToDo, "",
+				"nothing seems to apply these migrations; if tables are missing, add a service that applies them to the "+
+					"Compose file, such as the image migrate/migrate")
 		}
 	}
 }
@@ -41,6 +48,15 @@ func (c *conversion) addManualMigrations() {
 func (c *conversion) hasMigrationService() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(c.project.Services)), func(s types.ServiceConfig) bool {
 		return c.isMigrationTool(s) && len(s.Profiles) == 0
+	})
+}
+
+// loadsFirstScripts reports whether a database of the Compose files gets SQL files for its first start.
+func (c *conversion) loadsFirstScripts() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(c.project.Services)), func(s types.ServiceConfig) bool {
+		return slices.ContainsFunc(s.Volumes, func(v types.ServiceVolumeConfig) bool {
+			return strings.HasPrefix(v.Target, firstScriptsDir)
+		})
 	})
 }
 

@@ -80,7 +80,7 @@ func (c *conversion) serverAppliesMigrations(p *program, b Binding) bool {
 	dir := filepath.Join(c.dir, p.Part.SchemaPath(b.Need))
 	for _, v := range c.project.Services[b.Server].Volumes {
 		_, isMigration := detect.CutDir(filepath.ToSlash(v.Source), filepath.ToSlash(dir))
-		if isMigration && strings.HasPrefix(v.Target, "/docker-entrypoint-initdb.d") {
+		if isMigration && strings.HasPrefix(v.Target, firstScriptsDir) {
 			c.note(b.Server, Changed, "", "it only loads %s into a new database, so later files are not applied; "+
 				"to apply them, write into a Procfile: release: COMMAND", p.Part.SchemaPath(b.Need))
 			return true

@@ -14,6 +14,8 @@ type Migration struct {
 	// Command applies the migrations of the tool that is named at At. It is "" if there is none, or if RunsAtStart is set.
 	Command string
 	At      Place
+	// SQLDir is a folder of numbered SQL files that neither a tool nor the program applies, or "".
+	SQLDir string
 }
 
 // FindMigration returns the migration of a program with its own image. lines are the commands that start it.
@@ -29,12 +31,28 @@ func FindMigration(languages []Language, p *Project, lines []string) Migration {
 
 	processes := p.findProcesses(stack)
 	at := slices.IndexFunc(processes, func(proc Process) bool { return proc.Tool.Task == Migrate })
-	if at < 0 || processes[at].Tool.Obstacle != "" {
+	if at < 0 {
+		return Migration{SQLDir: p.findUnappliedSQL()}
+	}
+	if processes[at].Tool.Obstacle != "" {
 		return Migration{}
 	}
 
 	proc := processes[at]
 	return Migration{RunsAtStart: proc.Command == "", Command: asWords(OwnImage{}.withOwnPaths(proc.Command)), At: proc.At}
+}
+
+func (p *Project) findUnappliedSQL() string {
+	dir := p.findMigrationFolder("")
+	if dir == "" {
+		return ""
+	}
+
+	if _, isApplied := p.findApplier(dir); isApplied {
+		return ""
+	}
+
+	return dir
 }
 
 // ManualStep is a command that a README tells its reader to run in a service of a Compose file.
