@@ -28,7 +28,7 @@ const (
 	unavailableTimeout = 30 * time.Second // with the statuses 502 to 504, which servers send while they start
 	quietStartTimeout  = 20 * time.Second // without a socket, output or CPU use
 	idleStartTimeout   = 45 * time.Second // without a socket or CPU use
-	compileTimeout     = 2 * time.Minute  // without a response, but with CPU use
+	compileTimeout     = 2 * time.Minute  // in a lab, without a response but with CPU use
 )
 
 // portTestTime is how long a socket at the web port may be a mere test of whether the port is free, unless it answers.
@@ -129,9 +129,11 @@ func (e *endpoint) recordResponse(age time.Duration, resp response) {
 	e.lastResponseAt = age
 }
 
-// isCompiling reports whether the program may still be preparing its first response, as webpack does for a large project.
-func (e *endpoint) isCompiling(o observation) bool {
-	return e.response.kind == timedOut && o.idle < quietStartTimeout/4 && o.age-e.openedAt < compileTimeout
+// mayBeCompiling reports whether the program is busy before its first response, as the development server of webpack is
+// for a large project. Outside of a lab, that must not delay a rollback.
+func (s *webSearch) mayBeCompiling(o observation) bool {
+	isBusy := o.idle < quietStartTimeout/4
+	return s.gap.inLab && isBusy && s.chosen.response.kind == timedOut && o.age-s.chosen.openedAt < compileTimeout
 }
 
 // isExpected reports whether an endpoint has the web port, or the address that was chosen last.
@@ -234,7 +236,7 @@ func (s *webSearch) evaluate(o observation) (agent.ServiceState, error) {
 			o.silence >= startTimeout || o.age >= maxStartTime
 	case !s.isServing && s.decidesReadiness:
 		overdue, err = s.responseError(e)
-		overdue = overdue && !e.isCompiling(o)
+		overdue = overdue && !s.mayBeCompiling(o)
 	}
 
 	if s.timeout > 0 && (s.chosen == nil || s.chosen.response.kind != hostRefused) {

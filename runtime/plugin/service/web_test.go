@@ -62,6 +62,7 @@ func TestSearchOfTheWebPort(t *testing.T) {
 	only := func(at string, kind responseKind) []server {
 		return []server{{at: at, answer: response{kind: kind, status: 400}}}
 	}
+	inLab := webSearch{gap: portGap{inLab: true}}
 	late := func(opens time.Duration, first []server) []server { return append(first, server{web, opens, 0, page}) }
 	for name, c := range map[string]struct {
 		search    webSearch
@@ -84,16 +85,21 @@ func TestSearchOfTheWebPort(t *testing.T) {
 				"add that name to its ALLOWED_HOSTS",
 		},
 		"no answer": {
-			servers: only(web, timedOut),
-			want:    "5s: it listens on 0.0.0.0:8000, but does not answer GET /",
+			behaviour: behaviour{idle: never}, servers: only(web, timedOut),
+			want: "0s: it listens on 0.0.0.0:8000, but does not answer GET /",
+		},
+		"no answer in a lab": {
+			search: inLab, servers: only(web, timedOut),
+			want: "5s: it listens on 0.0.0.0:8000, but does not answer GET /",
 		},
 		"it compiles before it answers": {
+			search:    inLab,
 			behaviour: behaviour{idle: 40 * s},
 			servers:   late(40*s, []server{{web, 0, 40 * s, response{kind: timedOut}}}),
 			want:      "40s: ready at " + web,
 		},
 		"it computes, and never answers": {
-			behaviour: behaviour{idle: never}, servers: only(web, timedOut),
+			search: inLab, behaviour: behaviour{idle: never}, servers: only(web, timedOut),
 			want: "2m0s: it listens on 0.0.0.0:8000, but does not answer GET /",
 		},
 		"workers fail": {
