@@ -14,7 +14,7 @@ func TestAPortThatStaysClosed(t *testing.T) {
 	crashed := quiet
 	crashed.printedException = true
 	elsewhere := quiet
-	elsewhere.otherAddresses = []string{"127.0.0.1:8000"}
+	elsewhere.otherAddresses = []string{"127.0.0.1:7000"}
 
 	for name, c := range map[string]struct {
 		optional bool
@@ -31,15 +31,23 @@ func TestAPortThatStaysClosed(t *testing.T) {
 		"an exception, when awaited": {false, crashed, agent.ServiceUnready},
 		"an exception, then retries": {true, observation{age: 50 * s, idle: 2 * s, printedException: true}, 0},
 	} {
-		r := readiness{program: program.Program{Ports: []uint16{8000}}, timeout: startTimeout, portsOptional: c.optional}
+		r := readiness{program: program.Program{Ports: []uint16{7000}}, timeout: startTimeout, portsOptional: c.optional}
 		if got, err := r.evaluate(c.observed); got != c.want {
 			t.Errorf("%s: the state is %d (%v), want %d", name, got, err, c.want)
 		}
 	}
 }
 
+func TestThePortOfAWebServerIsNeverOptional(t *testing.T) {
+	r := readiness{program: program.Program{Ports: []uint16{8080}}, timeout: startTimeout, portsOptional: true}
+	got, _ := r.evaluate(observation{age: startTimeout, silence: startTimeout, idle: startTimeout})
+	if got != agent.ServiceUnready {
+		t.Errorf("the state is %d", got)
+	}
+}
+
 func TestAnOptionalPortMustStayOpenOnceItWasOpen(t *testing.T) {
-	r := readiness{program: program.Program{Ports: []uint16{8000}}, timeout: startTimeout, portsOptional: true}
+	r := readiness{program: program.Program{Ports: []uint16{7000}}, timeout: startTimeout, portsOptional: true}
 	if got, _ := r.evaluate(observation{age: time.Minute, reachable: true}); got != agent.ServiceReady {
 		t.Fatalf("with an open port, the state is %d", got)
 	}

@@ -103,13 +103,17 @@ func hasOptionalPorts(variables []string) bool {
 }
 
 // acceptsClosedPorts reports whether a program counts as ready although it has never opened one of its ports. An
-// exception, or a socket at another address, shows that it is a server that does not work.
+// exception, a socket at another address, or the usual port of a web server shows that it is a server that does not work.
 func (r *readiness) acceptsClosedPorts(o observation) bool {
 	if !r.portsOptional || len(r.program.Ports) == 0 || r.program.Health != nil {
 		return false
 	}
 	if r.wasReady {
 		return true
+	}
+
+	if slices.ContainsFunc(r.program.Ports, func(port uint16) bool { return slices.Contains(usualPorts, port) }) {
+		return false
 	}
 
 	hasSettled := o.isQuiet() || (o.age >= optionalPortTimeout && o.idle >= time.Second)
