@@ -29,3 +29,11 @@ func TestDevelopmentServersInParallel(t *testing.T) {
 		expectParts(t, describeBuild(t, detect.Choices{}, nodeServer, texts{"package.json": manifest}).findings, want)
 	}
 }
+
+func TestAPartDoesNotStartItsFrontEnd(t *testing.T) {
+	files := texts{"package.json": `{"scripts": {"start": "concurrently 'npm run server' 'npm run client'",
+		"server": "nodemon server.js", "client": "npm start --prefix client"}}`}
+
+	dockerfile := describeBuild(t, detect.Choices{IsPart: true}, nodeServer, files).dockerfile
+	expectParts(t, dockerfile, `CMD ["node", "server.js"]`, "!concurrently")
+}

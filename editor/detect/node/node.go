@@ -216,7 +216,7 @@ func (p *project) checkCommands(lines []string, commands []command) {
 // runsDevelopmentServerInParallel reports whether a command runs several others at once, and one of them is a
 // development server.
 func (p *project) runsDevelopmentServerInParallel(c command) bool {
-	if !slices.Contains([]string{"concurrently", "run-p", "npm-run-all"}, c.words[0]) {
+	if !c.runsInParallel() {
 		return false
 	}
 

@@ -170,6 +170,9 @@ func (p *project) startCommand() string {
 		return inFolder(p.app, p.directCommand(p.app, f.startScript))
 	case lacksProductionStart && f.start != "":
 		return inFolder(p.app, p.programCommand(f.start))
+	case p.ownServerScript(last) != "":
+		name := p.ownServerScript(last)
+		return cmp.Or(p.withoutNodemon(p.entry.Scripts[name]), inFolder(p.entry, p.directCommand(p.entry, name)))
 	case p.withoutNodemon(script) != "":
 		return p.withoutNodemon(script)
 	case script != "":
@@ -202,6 +205,24 @@ func (p *project) startCommand() string {
 	}
 
 	return inFolder(p.app, p.programCommand(program+detect.Line(" %s", name)))
+}
+
+// frontEndWord matches the usual names of the script or the folder of a front end.
+var frontEndWord = regexp.MustCompile(`\b(client|front-?end)\b`)
+
+// ownServerScript returns the script that starts only the server of a part, if the command also starts a front end,
+// which is another part. Otherwise it returns "".
+func (p *project) ownServerScript(c command) string {
+	if !p.IsPart || len(c.words) == 0 || !c.runsInParallel() || !frontEndWord.MatchString(c.String()) {
+		return ""
+	}
+
+	return firstKey(p.entry.Scripts, strings.Fields("start:prod prod server start:server backend start:backend"))
+}
+
+// runsInParallel reports whether the command runs several others at once.
+func (c command) runsInParallel() bool {
+	return slices.Contains([]string{"concurrently", "run-p", "npm-run-all"}, c.words[0])
 }
 
 // withoutNodemon returns a command that directly runs the file that a script passes to nodemon. It returns "" for any
