@@ -148,6 +148,14 @@ func TestADevelopmentServerGetsTheAddressFromTheReadme(t *testing.T) {
 	}
 }
 
+func TestAServiceNamedLikeTheBalancer(t *testing.T) {
+	content := composeWithPages("", files{"frontend/src/main.js": `fetch("http://localhost:8000/api")`})
+	content["compose.yaml"] += "  nginx: {image: nginx, depends_on: [api]}\n"
+
+	p := initProject(t, content, InitOptions{})
+	p.wantText(mainGraph, "children: Nginx;", "children: NginxService;")
+}
+
 func TestEarlierComposeModelGetsNoRoutes(t *testing.T) {
 	p := initProject(t, composeWithPages("", nil), InitOptions{Balancer: "nginx"})
 	p.write(files{

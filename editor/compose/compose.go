@@ -323,6 +323,8 @@ func (c *conversion) run() (*Application, error) {
 		c.balanceWebService()
 	}
 
+	c.yieldBalancerName()
+
 	for _, s := range c.services {
 		c.convertService(s)
 	}

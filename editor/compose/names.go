@@ -72,6 +72,15 @@ func (c *conversion) nameServices() {
 	c.nameInstances()
 }
 
+// yieldBalancerName renames a component that has the name of the balancer's, such as that of a service named nginx.
+func (c *conversion) yieldBalancerName() {
+	for _, s := range c.services {
+		if s.component == balancerComponents[c.app.Balancer] {
+			s.component = c.freeModelName(s.component + "Service")
+		}
+	}
+}
+
 // nameInstances gives each instance a unique name. Services whose name is already valid are named first, and keep it.
 func (c *conversion) nameInstances() {
 	taken := map[string]bool{}
