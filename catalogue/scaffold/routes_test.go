@@ -140,6 +140,9 @@ func TestADevelopmentServerGetsTheAddressFromTheReadme(t *testing.T) {
 	built := initProject(t, project(files{"frontend/Dockerfile": "FROM nginx\n"}), InitOptions{})
 	built.wantInReport(InitOptions{Reset: true}, "README.md:1: frontend: nothing sets VITE_API")
 
+	staged := initProject(t, project(files{"frontend/Dockerfile": "FROM node\nENV VITE_API=/api\nFROM nginx\n"}), InitOptions{})
+	staged.wantNotIn(staged.report(InitOptions{Reset: true}), "nothing sets")
+
 	withFile := initProject(t, project(files{"frontend/.env": "VITE_API=/api\n"}), InitOptions{})
 	for _, text := range []string{p.snapshot()[recipe], built.snapshot()[recipe], withFile.snapshot()[recipe]} {
 		if strings.Contains(text, "VITE_UNUSED") || (text != p.snapshot()[recipe] && strings.Contains(text, "VITE_API")) {

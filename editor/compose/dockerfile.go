@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/codec/dockersyntax"
+	"github.com/roboconf/workbench/model/image"
 )
 
 // dockerfile is what a Dockerfile says about its image (Dockerfile reference).
@@ -15,6 +16,8 @@ type dockerfile struct {
 	stage
 	// images lists the base images of all stages, and the images that the stages copy from.
 	images []string
+	// declaresPublic is set if any stage has a public variable in ENV or ARG; see image.IsPublic.
+	declaresPublic bool
 	// err describes the first line that Docker cannot read, if any. The other fields then hold what could still be
 	// parsed.
 	err error
@@ -74,6 +77,8 @@ func parseDockerfile(text string, buildArgs map[string]string, target string) *d
 			d.images = append(d.images, i.Flag("from"))
 		default:
 			current.applyInstruction(i, global, buildArgs)
+			names := slices.Concat(sortedKeys(current.env), sortedKeys(current.args))
+			d.declaresPublic = d.declaresPublic || slices.ContainsFunc(names, image.IsPublic)
 		}
 	}
 

@@ -53,10 +53,8 @@ func (c *conversion) completePageVariables(p *routes.Part) {
 // setsOwnVariables reports whether a front end has one of pageEnvFiles, which git may ignore, or sets a public variable
 // in its Dockerfile.
 func (c *conversion) setsOwnVariables(p *routes.Part) bool {
-	if d, _ := c.serviceDockerfile(c.findService(p.Service)); d != nil {
-		if slices.ContainsFunc(slices.Concat(sortedKeys(d.env), sortedKeys(d.args)), image.IsPublic) {
-			return true
-		}
+	if d, _ := c.serviceDockerfile(c.findService(p.Service)); d != nil && d.declaresPublic {
+		return true
 	}
 
 	return slices.ContainsFunc(pageEnvFiles, func(name string) bool {
