@@ -174,7 +174,8 @@ func (p *Project) findHardCodedAddress(s Service) *Local {
 		}
 	case s.IsSQL():
 		for _, m := range p.searchHardCoded(localHost) {
-			if l := p.connectionSettingsNear(m.At); l.User+l.Database != "" { // otherwise the program listens there
+			l := p.connectionSettingsNear(m.At)
+			if l.User+l.Database != "" || p.readsDatabaseNameNear(m.At) { // otherwise the program listens there
 				addresses = append(addresses, l)
 			}
 		}
@@ -232,6 +233,19 @@ func (p *Project) connectionSettingsNear(at Place) Local {
 	}
 
 	return l
+}
+
+// databaseNameFromVariable matches the option of a driver that takes the name of the database from the environment.
+var databaseNameFromVariable = regexp.MustCompile(`(?i)\b(database|db_?name|(?-i:NAME))["']?\s*[:=]\s*(process\.env|os\.)`)
+
+// readsDatabaseNameNear reports whether a connection has a fixed host, but gets its other settings from variables.
+func (p *Project) readsDatabaseNameNear(at Place) bool {
+	var lines []string
+	for n := at.Line - 3; n <= at.Line+3; n++ {
+		lines = append(lines, p.LineAt(Place{at.File, n}))
+	}
+
+	return !p.EarlierModel && slices.ContainsFunc(lines, databaseNameFromVariable.MatchString)
 }
 
 // parseDatabasePort returns a port that is near the default port of PostgreSQL or MySQL. It returns 0 for other ports,

@@ -56,6 +56,7 @@ func TestServersOnLocalhost(t *testing.T) {
 			"test: 'postgres://localhost/shop_test'\ndevelopment: 'postgres://localhost/shop'",
 			local(0, "", "", "shop"),
 		},
+		{PostgreSQL, "user: process.env.DB_USER,\nhost: 'localhost',\ndatabase: process.env.DB_NAME,", local(0, "", "", "")},
 		{Redis, `new RedisStore()`, local(0, "", "", "")},
 		{Redis, `r = redis.Redis()`, local(0, "", "", "")},
 
