@@ -10,7 +10,7 @@ func TestFailedSchemaIsLoadedAgain(t *testing.T) {
 
 	for server, schema := range map[string]string{
 		"postgresql": "DROP TABLE a;\nCREATE TABLE a (id int PRIMARY KEY);\n",
-		"mariadb":    "CREATE DATABASE shop;\nUSE shop;\nCREATE TABLE `shop`.`a` (id int PRIMARY KEY);\n",
+		"mariadb":    "CREATE DATABASE shop;\nUSE shop\nCREATE TABLE `shop`.`a` (id int PRIMARY KEY);\n",
 	} {
 		t.Run(server, func(t *testing.T) {
 			schema += "CREATE TABLE b (id int, FOREIGN KEY (id) REFERENCES a (id));\nCREATE VIEW c AS SELECT * FROM b;\n"

@@ -30,7 +30,7 @@ rolls_back() {
 }
 
 statements() {
-  rewritten "$1" | sed -E "/^\s*($skipped)/I{:a; /;/!{\$d; N; ba}; s/[^;]*;//}" |
+  rewritten "$1" | sed -E "/^\s*($skipped)/I{:a; /;/!{\$d; N; s/\n(\s*create table)/;\1/I; ba}; s/[^;]*;//}" |
     if [[ $client = psql* ]]; then cat; else
       sed -E "s/^-- *\+\w+ StatementBegin.*/DELIMITER @@@/I; s/^-- *\+\w+ StatementEnd.*/@@@\nDELIMITER ;/I"
     fi

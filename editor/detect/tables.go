@@ -242,7 +242,7 @@ func (n Need) SchemaDockerfile(r debian.Release) (string, error) {
 		`tables=$(echo "` + c.countTables + `" | sql) || exit`,
 		`[ "$tables" = 0 ] || { echo "nothing is loaded, because the database has tables"; exit 0; }`,
 		`sed -E -e "1s/^\xEF\xBB\xBF//; ` + c.sedScript + `" \`,
-		`  -e "/^\s*(` + skippedStatements + `)/I{:a; /;/!{\$d; N; ba}; s/[^;]*;//}" \`,
+		`  -e "/^\s*(` + skippedStatements + `)/I{:a; /;/!{\$d; N; s/\n(\s*create table)/;\1/I; ba}; s/[^;]*;//}" \`,
 		`  schema.sql | sql >/dev/null && exit`,
 	}
 
