@@ -21,6 +21,11 @@ var (
 	// variable.
 	connectionOption = regexp.MustCompile(`\b(host|port|user|username|password|database|dbname)["']?\s*[:=]\s*` +
 		`(?:(?:Number|parseInt|int)\()?` + variableRead)
+	// sequelizeArguments matches the call of Sequelize with separate settings. Its groups are the variables of the
+	// database, the user and the password.
+	sequelizeArguments = regexp.MustCompile(`new Sequelize\(\s*` + strings.Repeat(`process\.env\.(\w+)!?,\s*`, 3))
+	// sequelizeDialect matches a variable from which Sequelize gets the kind of its database.
+	sequelizeDialect = regexp.MustCompile(`\bdialect: *process\.env\.(\w+)`)
 )
 
 // unusualSQLVariables returns the variables that hold the URL of a relational database under a name of their own.
@@ -69,6 +74,41 @@ func (p *Project) connectionVariables() map[string]string {
 
 	if len(variables) < 2 {
 		return nil
+	}
+
+	return variables
+}
+
+// sequelizeVariables returns the variables that the code passes to Sequelize as separate arguments, whatever their names.
+func (p *Project) sequelizeVariables(s Service) map[string]string {
+	calls := p.SearchActive(sequelizeArguments)
+	if p.EarlierModel || len(calls) != 1 {
+		return nil
+	}
+
+	call := calls[0]
+	variables := map[string]string{call.Groups[1]: "{database}", call.Groups[2]: "{user}", call.Groups[3]: "{password}"}
+	isInCall := func(m Match) bool {
+		return m.At.File == call.At.File && m.At.Line >= call.At.Line && m.At.Line <= call.At.Line+2*optionLines
+	}
+
+	for _, m := range p.Search(connectionOption) {
+		if isInCall(m) && m.Groups[2] != "PORT" { // the program listens on PORT
+			variables[m.Groups[2]] = optionPlaceholder(m)
+		}
+	}
+
+	dialect := "mysql"
+	if s == PostgreSQL {
+		dialect = "postgres"
+	} else if !strings.Contains(p.Code("package.json"), `"mysql2"`) {
+		dialect = "mariadb"
+	}
+
+	for _, m := range p.Search(sequelizeDialect) {
+		if isInCall(m) {
+			variables[m.Groups[1]] = dialect
+		}
 	}
 
 	return variables

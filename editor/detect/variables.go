@@ -16,6 +16,8 @@ var (
 	variableWithURL = regexp.MustCompile(
 		`(?m)(?:^(?:export )?([A-Z_]+)=|env\.([A-Z_]+)\s*(?:\|\||\?\?)|\(\s*["']([A-Z_]+)["'](?:,|\) or))` +
 			"\\s*(?:default=)?[\"'`]?" + schemes + `[\w+]*://`)
+	// mongoTemplate matches code that fills the password into the URL in the variable DATABASE.
+	mongoTemplate = regexp.MustCompile(`process\.env\.DATABASE\.replace\(`)
 	// mongoURL matches the variable names for the URL of MongoDB, which has no standard name.
 	mongoURL = regexp.MustCompile(`^(MONGO|ATLAS)\w*(UR[IL]|STRING|CONNECT(ION)?)$`)
 )
@@ -28,6 +30,11 @@ func (d *Description) urlVariables(p *Project, s Service) []string {
 		for _, m := range p.Search(passedToDriver) {
 			names = append(names, m.Groups[1])
 		}
+
+		if !p.EarlierModel && len(p.Search(mongoTemplate)) > 0 {
+			names = append(names, "DATABASE")
+		}
+
 		names = append(names, d.suggestedMongoVariables(p)...)
 	}
 
@@ -157,6 +164,7 @@ func (d *Description) Bindings(p *Project, s Service) map[string]string {
 
 	if s.IsSQL() && !slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service == MongoDB }) {
 		maps.Copy(variables, p.connectionVariables())
+		maps.Copy(variables, p.sequelizeVariables(s))
 	}
 
 	// Flask-Limiter's default, memory://, counts the requests of each process separately.

@@ -44,6 +44,13 @@ func TestVariablesOfAService(t *testing.T) {
 		{PostgreSQL, "a.go", `sql.Open("pgx", os.Getenv("STORE"))`, "DATABASE_URL STORE"},
 		{PostgreSQL, "a.go", `dsn := os.Getenv("DB_DSN")`, "DATABASE_URL DB_DSN"},
 		{MariaDB, "a.js", `new Sequelize(process.env.SHOP, process.env.DB_USER)`, "DATABASE_URL DB_USER"},
+		{
+			PostgreSQL,
+			"a.js",
+			"new Sequelize(process.env.A, process.env.B, process.env.C, {\nhost: process.env.D,\ndialect: process.env.E})",
+			"A B C D DATABASE_URL E PGDATABASE PGHOST PGPASSWORD PGPORT PGUSER",
+		},
+		{MongoDB, "a.js", `process.env.DATABASE.replace("<PASSWORD>", password)`, "DATABASE MONGODB_URI"},
 		{PostgreSQL, "a.go", `Getenv("DB_URL") Getenv("DB_SSLMODE")`, "DATABASE_URL DB_SSLMODE DB_URL"},
 	} {
 		d := &Description{Needs: []Need{{Service: c.service}}}
