@@ -171,6 +171,16 @@ func TestPartsWaitForTheMigrationToolOfTheComposeFile(t *testing.T) {
 	}
 }
 
+func TestPartsJoinTheNetworkOfTheirDatabase(t *testing.T) {
+	p := initProject(t, twoServers(files{
+		"compose.yaml": "services:\n  db: {image: 'postgres:17', networks: [data]}\nnetworks: {data: {}}\n",
+	}), InitOptions{})
+
+	for _, component := range []string{"Api", "ApiRelease", "Ws"} {
+		p.wantText("roboconf/graph/"+component+"/recipe.properties", "networks = data, default\n")
+	}
+}
+
 func TestDockerfileThatBuildsAllPartsGetsTheirDatabase(t *testing.T) {
 	p := initProject(t, twoServers(files{"Dockerfile": "FROM node\nCOPY frontend api ws ./\nEXPOSE 3000\n"}), InitOptions{})
 	p.wantText(webRecipe, "env.DATABASE_URL = {{postgres_0_url}}")

@@ -207,6 +207,7 @@ func (c *conversion) bindServices(p *program, base *types.ServiceConfig) error {
 			fillPlaceholders = c.placeholderFiller(need.Service, c.project.Services[b.Server])
 			base.DependsOn[b.Server] = types.ServiceDependency{Condition: types.ServiceConditionHealthy, Required: true}
 			c.relayServer(p, &b)
+			c.joinNetworksOf(c.project.Services[b.Server], base)
 		}
 
 		variables := p.Bindings(p.Project, need.Service)

@@ -39,6 +39,21 @@ func aliasesInNetworks(s *service) (names []string) {
 	return names
 }
 
+// joinNetworksOf lets a program that the Compose files lack reach one of their servers. The program also stays in the
+// default network, which has the other services that are added for it.
+func (c *conversion) joinNetworksOf(server types.ServiceConfig, program *types.ServiceConfig) {
+	_, isInDefault := server.Networks[image.DefaultNetwork]
+	if isInDefault || len(server.Networks) == 0 || c.source.EarlierModel {
+		return
+	}
+
+	if program.Networks == nil {
+		program.Networks = map[string]*types.ServiceNetworkConfig{image.DefaultNetwork: nil}
+	}
+
+	program.Networks[sortedKeys(server.Networks)[0]] = nil
+}
+
 // hasOnePlainNetwork reports whether all services are in the same network, and that network has no settings. It is then
 // the network of the deployment, whatever its name is.
 func (c *conversion) hasOnePlainNetwork() bool {
