@@ -106,7 +106,13 @@ var urlPath = regexp.MustCompile(`^(?:https?://[^/]+)?(/[^/].*)`)
 
 // detectFramework returns the framework of a package. Its name is "" if there is none.
 func (p *project) detectFramework(m *manifest) framework {
+	buildsWithVite := m.findDependency("vite") != "" && strings.Contains(m.Scripts["build"], "vite build")
 	for _, f := range frameworks {
+		isLeftOver := f.packages[0] == "react-scripts" || f.packages[0] == "@vue/cli-service"
+		if isLeftOver && buildsWithVite {
+			continue
+		}
+
 		// A member of a workspace may use the bundler of the root.
 		inherited := f.packages[0] == "vite" && p.root.findDependency("vite") != "" && p.Has(m.path("index.html"))
 		if m.findDependency(f.packages...) != "" || inherited {
