@@ -102,7 +102,7 @@ var (
 	namesInBraces = regexp.MustCompile(
 		`\{([^{}]+)\}\s*(?:=\s*(?:process|import\.meta)\.env\b[^.]|from\s*["']\$env/(static)/)`)
 	// nameWithDefault matches a name that is followed by a text to use in its place.
-	nameWithDefault = regexp.MustCompile("^\\w+\\s*(\\|\\||\\?\\?)\\s*[\"'`][^\"'`]")
+	nameWithDefault = regexp.MustCompile("^\\w+(\\?\\.\\w+\\([^()]*\\))*\\s*(\\|\\||\\?\\?)\\s*[\"'`][^\"'`]")
 	firstName       = regexp.MustCompile(`(?:^|,)\s*` + upperName + `\b`)
 
 	// bundlerSettings matches the files whose variables a build writes into its result.

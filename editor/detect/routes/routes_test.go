@@ -343,6 +343,10 @@ var variableExamples = map[string]example{
 		want:    map[string]string{"client VITE_API_URL": "http://localhost:5000/api/v1"},
 		finding: "VITE_API_URL has no value, so it gets http://localhost:5000/api/v1, which leads to api",
 	},
+	"a default after a call": {
+		files: mainScript(`const base = import.meta.env.VITE_API_URL?.trim() || "/api"`),
+		want:  map[string]string{"client VITE_API_URL": ""},
+	},
 	"no value for a WebSocket": {
 		files:   withChat(mainScript(`fetch("http://localhost:5000"); new WebSocket(import.meta.env.VITE_CHAT_WS_URL)`)),
 		want:    map[string]string{"client VITE_CHAT_WS_URL": "ws://localhost:4000", "chat paths": "/_chat=/"},

@@ -56,7 +56,8 @@ func (f *frontEnd) developmentValue(name string) string {
 
 var (
 	// variableUse matches the use of a variable. Its groups are a scheme before it, its name, and the sign of a default.
-	variableUse = regexp.MustCompile(`(//\$\{)?(?:(?:import\.meta|process)\.)?\benv\.([A-Z][A-Z0-9_]+)(?:\s*as string\)?)?\s*(\|\||\?\?)?`)
+	variableUse = regexp.MustCompile(`(//\$\{)?(?:(?:import\.meta|process)\.)?\benv\.([A-Z][A-Z0-9_]+)` +
+		`(?:\s*as string(?: \| undefined)?\)?)?(?:\?\.\w+\([^()\n]*\))*\s*(\|\||\?\?)?`)
 	// svelteImport matches the import of one of SvelteKit's variables.
 	svelteImport = regexp.MustCompile(`()\b([A-Z][A-Z0-9_]+)()[\s\w,]*\}\s*from\s*["']\$env/static/`)
 )
