@@ -101,6 +101,9 @@ func TestBuildsAcceptWhatDevelopmentAccepts(t *testing.T) {
 		{locked(`, "node_modules/b": {"version": "18.3.1", "dependencies": {"c": "1"}}`), []string{
 			"npm install --no-audit", "lacks the indirect dependency c",
 		}},
+		{locked(`, "node_modules/b": {"version": "18.3.1", "optionalDependencies": {"c": "1"}}`), []string{
+			"npm install --no-audit", "lacks the indirect dependency c",
+		}},
 		{locked(`, "node_modules/b": {"version": "18.3.1", "dependencies": {"c": "1"}, "bundleDependencies": ["c"]}`), []string{
 			"npm ci --no-audit", "!lacks",
 		}},

@@ -16,6 +16,7 @@ type lockedPackage struct {
 	Version              string
 	Peer                 bool
 	Dependencies         map[string]string
+	OptionalDependencies map[string]string
 	BundleDependencies   any
 	PeerDependencies     map[string]string
 	PeerDependenciesMeta map[string]struct{ Optional bool }
@@ -71,7 +72,7 @@ func (l lockedPackage) required(withPeers bool) []string {
 		return nil
 	}
 
-	names := slices.Collect(maps.Keys(l.Dependencies))
+	names := slices.AppendSeq(slices.Collect(maps.Keys(l.Dependencies)), maps.Keys(l.OptionalDependencies))
 	for name := range l.PeerDependencies {
 		if withPeers && !l.PeerDependenciesMeta[name].Optional {
 			names = append(names, name)
