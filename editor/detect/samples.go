@@ -157,6 +157,8 @@ func (d *Description) defaultFrom(s Setting, required bool) string {
 		return ""
 	case listenPort.MatchString(name) && d.Port != 0:
 		return strconv.Itoa(int(d.Port))
+	case listenPort.MatchString(name): // the project's own Dockerfile decides on the port
+		return onlyIfRequired(s.Value)
 	case strings.HasSuffix(name, "_PORT") && !mailSetting.MatchString(name):
 		return ""
 	case debugSetting.MatchString(name):

@@ -25,3 +25,10 @@ func FuzzSampleAndCode(f *testing.F) {
 		}
 	})
 }
+
+func TestPortOfTheSampleForAnOwnDockerfile(t *testing.T) {
+	setting := Setting{Name: "HTTP_PORT", Value: "5000"}
+	if got := (&Description{}).defaultFrom(setting, true); got != "5000" {
+		t.Errorf("a required port gets %q", got)
+	}
+}
