@@ -50,6 +50,18 @@ func TestMigrationStepOfTheReadmeBecomesAJob(t *testing.T) {
 	}
 }
 
+func TestMigrationJobWaitsForADatabaseThatIsBuilt(t *testing.T) {
+	content := composeWithAlembic(files{
+		"README.md":     "docker compose exec api alembic upgrade head\n",
+		"db/Dockerfile": "FROM postgres:17\nCOPY create.sql /docker-entrypoint-initdb.d\n",
+	})
+	content["compose.yaml"] = strings.Replace(content["compose.yaml"], "image: 'postgres:17'", "build: db", 1)
+
+	p := initProject(t, content, InitOptions{})
+	p.wantText(mainGraph, "imports: Db.ip")
+	p.wantNotIn(p.read(migrationRecipe), "start-after")
+}
+
 func TestMigrationsOfAComposeFileThatGetNoJob(t *testing.T) {
 	const step = "docker compose exec api alembic upgrade head\n"
 

@@ -123,7 +123,7 @@ func (c *conversion) networkAliases(s *service) (names []string) {
 // start. Migrations in an entry point often fail unnoticed on a database that is still being created. A server with a
 // health check is not awaited, because nothing shows that the check works.
 func (c *conversion) isAwaitedServer(s *service) bool {
-	isKnown := s.Build == nil && services.KindOf("", s.Image) != ""
+	isKnown := (s.Build == nil && services.KindOf("", s.Image) != "") || c.isBuiltOnServer(s.ServiceConfig)
 	runsAsUsual := s.Command == nil && s.Entrypoint == nil && s.HealthCheck == nil && s.NetworkMode == ""
 
 	return isKnown && runsAsUsual && !c.source.EarlierModel

@@ -110,7 +110,7 @@ func (c *conversion) addMigrationJob(step detect.ManualStep, dependents []string
 	}
 
 	for name, s := range c.project.Services { // any order: each has its own name
-		if c.providedService(s) != "" && len(s.Profiles) == 0 {
+		if (c.providedService(s) != "" || c.isBuiltOnServer(s)) && len(s.Profiles) == 0 {
 			job.DependsOn[name] = types.ServiceDependency{Condition: readyCondition(s), Required: true}
 		}
 	}
@@ -128,6 +128,20 @@ func (c *conversion) addMigrationJob(step detect.ManualStep, dependents []string
 
 	c.noteAt(Position(step.At), job.Name, Changed, "", "this job runs the step %s before %s starts",
 		strings.Join(step.Command, " "), step.Service)
+}
+
+// isBuiltOnServer reports whether the Dockerfile of a service only adds files to the image of a known server, such as the
+// first scripts of a database.
+func (c *conversion) isBuiltOnServer(s types.ServiceConfig) bool {
+	d, _ := c.serviceDockerfile(&service{ServiceConfig: s})
+	if d == nil || d.command.line+d.entrypoint.line > 0 {
+		return false
+	}
+
+	var base types.ServiceConfig
+	base.Image = d.base
+
+	return c.providedService(base) != ""
 }
 
 // readyCondition returns the condition that waits until a known server accepts connections; see isAwaitedServer.
