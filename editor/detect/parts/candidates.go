@@ -299,7 +299,12 @@ func (r Repository) plainPages(found []candidate) []candidate {
 
 	for _, name := range r.Files {
 		dir := path.Dir(name)
-		if hasServer && path.Base(name) == "index.html" && frontEndName.MatchString(dir) && r.manifestIn(dir) == "" {
+		if !hasServer || path.Base(name) != "index.html" || !frontEndName.MatchString(path.Base(dir)) {
+			continue
+		}
+
+		isSibling := func(c candidate) bool { return c.leftOut == noReason && path.Dir(c.folder) == path.Dir(dir) }
+		if (path.Dir(dir) == "." || slices.ContainsFunc(found, isSibling)) && r.manifestIn(dir) == "" {
 			return []candidate{r.newCandidate(dir)}
 		}
 	}

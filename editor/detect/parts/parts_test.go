@@ -199,6 +199,11 @@ func TestLayouts(t *testing.T) {
 			want:  []string{"api: server in api", "frontend: front end in frontend"},
 		},
 		{
+			name:  "plain pages in a subfolder",
+			files: []files{in("shop/api", fastAPI), {"shop/frontend/index.html": "<p>", "shop/api/ui/index.html": "<p>"}},
+			want:  []string{"api: server in shop/api", "frontend: front end in shop/frontend"},
+		},
+		{
 			name: "own Dockerfiles",
 			files: []files{in("api", fastAPI), in("ui", vite), {
 				"api/Dockerfile": "FROM python\nCOPY . .\n",
