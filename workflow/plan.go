@@ -108,6 +108,9 @@ func Refresh(ctx context.Context, source Source, observe Observer) error {
 
 // propose returns the plan for files whose images are built.
 func (w *Workflow) propose(ctx context.Context, q Request, observe Observer) (Proposal, error) {
+	w.planning.Lock()
+	defer w.planning.Unlock()
+
 	fetched, err := w.fetchPlan(ctx, q, observe)
 	p := Proposal{Plan: fetched, Request: q, protected: w.Destination.Protected}
 	if err != nil {

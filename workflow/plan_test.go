@@ -1,11 +1,17 @@
 package workflow_test
 
 import (
+	"context"
 	"errors"
+	"runtime"
 	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/visit"
 	"github.com/roboconf/workbench/workflow"
 	"github.com/roboconf/workbench/workflow/workflowtest"
@@ -55,6 +61,42 @@ func TestFailedSimulationNeedsTheName(t *testing.T) {
 	if err != nil || p.Rehearsal != nil || !p.NeedsName() {
 		t.Errorf("got %+v, %v", p, err)
 	}
+}
+
+// The workbench computes the plan of its Deploy view in the background while the user asks for a rollback.
+func TestConcurrentPlansKeepTheirSimulations(t *testing.T) {
+	var latest atomic.Pointer[string]
+	manager := func(_ context.Context, r client.Request, take client.Take) error {
+		runtime.Gosched()
+
+		switch q := r.Parameters.(type) {
+		case *api.PlanQuery:
+			digest := strconv.Itoa(q.Release)
+			latest.Store(&digest)
+			return take([]byte(`{"digest": "` + digest + `"}`))
+		case *api.RehearsalQuery:
+			if q.Digest != *latest.Load() {
+				return api.ErrOtherPlan
+			}
+		}
+
+		return take([]byte("{}"))
+	}
+
+	w := &workflow.Workflow{Client: &client.Client{Transport: manager}, Project: &workflowtest.Project{}}
+	w.Destination.Environment = "prod"
+
+	var plans sync.WaitGroup
+	for release := range 50 {
+		plans.Go(func() {
+			q := workflow.Request{PlanQuery: api.PlanQuery{Back: true, Release: release}}
+			if p, err := w.Plan(t.Context(), q, func(workflow.Event) {}); err != nil || p.Rehearsal == nil {
+				t.Errorf("the plan for release %d has no simulation: %v", release, err)
+			}
+		})
+	}
+
+	plans.Wait()
 }
 
 func TestRemoves(t *testing.T) {

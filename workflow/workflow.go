@@ -15,6 +15,7 @@ package workflow
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -32,6 +33,9 @@ type Workflow struct {
 	Pages Pages
 
 	pendingCheck atomic.Pointer[pageCheck]
+	// planning is held from the request for a plan until its simulation and its diff have arrived, because the manager
+	// only provides them for its latest plan.
+	planning sync.Mutex
 }
 
 // Destination is the lab or the environment that receives the files.
