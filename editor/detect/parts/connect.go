@@ -23,8 +23,8 @@ func foreignFolders(c candidate, candidates []candidate) (folders []string) {
 	return folders
 }
 
-// programFolders returns the folders below the root that have a program, whether it is started or not.
-func programFolders(candidates []candidate) (folders []string) {
+// candidateFolders returns the folders below the root that have a program, whether it is started or not.
+func candidateFolders(candidates []candidate) (folders []string) {
 	for _, c := range candidates {
 		if c.leftOut != reasonNoProgram && c.folder != "." {
 			folders = append(folders, c.folder)

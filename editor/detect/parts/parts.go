@@ -258,7 +258,7 @@ func (r Repository) describe(c candidate, candidates []candidate, own detect.Cho
 	choices.IsPart = true
 	if c.dir != "." && !choices.EarlierModel {
 		choices.OuterSample = r.project(".", nil, detect.Choices{}).SettingsForPart(c.dir)
-		choices.Shared = r.project(".", programFolders(candidates), detect.Choices{})
+		choices.Shared = r.project(".", candidateFolders(candidates), detect.Choices{})
 	}
 
 	part.Project = r.project(c.dir, foreignFolders(c, candidates), choices)
