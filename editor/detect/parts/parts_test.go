@@ -251,6 +251,20 @@ func TestLayouts(t *testing.T) {
 			},
 		},
 		{
+			name: "applications that only Nx can build",
+			files: []files{express, {
+				"nx.json":                   "{}",
+				"apps/api/project.json":     `{"projectType": "application"}`,
+				"apps/web/project.json":     `{"projectType": "application"}`,
+				"apps/web-e2e/project.json": `{"projectType": "application"}`,
+				"libs/ui/project.json":      `{"projectType": "library"}`,
+			}},
+			want: []string{
+				"nx.json: apps/api, apps/web are not parts, because only Nx can build them; " +
+					"write a compose.yaml with a Dockerfile for each, and run: roboconf init --reset",
+			},
+		},
+		{
 			name:  "submodules",
 			files: []files{in("api", express), {".gitmodules": "[submodule]\n\tpath = api\n[submodule]\n\tpath = client\n"}},
 			want: []string{

@@ -4,6 +4,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/internal/i18n"
@@ -12,6 +13,8 @@ import (
 var (
 	// dotnetServer matches the project file of a server or a worker in .NET, and not that of a library.
 	dotnetServer = regexp.MustCompile(`Microsoft\.NET\.Sdk\.(Web|Worker)`)
+	// nxApplication matches the project.json of an application in an Nx workspace.
+	nxApplication = regexp.MustCompile(`"projectType"\s*:\s*"application"`)
 	// submodulePath matches a line of .gitmodules. Its group is the folder of a submodule.
 	submodulePath = regexp.MustCompile(`(?m)^\s*path *= *(.*\S)`)
 )
@@ -40,6 +43,23 @@ func (r Repository) otherLanguageFolders() (dirs []string) {
 	return dirs
 }
 
+// nxFolders returns the applications of an Nx workspace that have no package.json, so that only Nx can build them.
+func (r Repository) nxFolders() (dirs []string) {
+	if !r.has("nx.json") || r.Dockerfile != "" {
+		return nil
+	}
+
+	for _, name := range r.Files {
+		dir := path.Dir(name)
+		isProject := path.Base(name) == "project.json" && dir != "." && !strings.HasSuffix(dir, "e2e")
+		if isProject && r.manifestIn(dir) == "" && nxApplication.MatchString(r.text(name)) {
+			dirs = append(dirs, dir)
+		}
+	}
+
+	return dirs
+}
+
 // unbuiltFindings returns a finding for each folder that seems to have a part, but cannot be a candidate.
 func (r Repository) unbuiltFindings(candidates []candidate) (findings []detect.Finding) {
 	add := func(dir string, text i18n.Text) {
@@ -54,6 +74,12 @@ func (r Repository) unbuiltFindings(candidates []candidate) (findings []detect.F
 			add(dir, i18n.Textf("not started: its language is not recognised; "+
 				"write a Dockerfile in this folder, and run roboconf init again"))
 		}
+	}
+
+	if dirs := r.nxFolders(); len(dirs) > 1 {
+		text := i18n.Textf("%s are not parts, because only Nx can build them; write a compose.yaml with a Dockerfile "+
+			"for each, and run: roboconf init --reset", strings.Join(dirs, ", "))
+		findings = append(findings, detect.Finding{At: detect.Place{File: "nx.json"}, Urgent: true, Text: text})
 	}
 
 	root := r.project(".", nil, detect.Choices{})
