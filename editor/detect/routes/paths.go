@@ -127,6 +127,12 @@ func (a address) isRemote() bool {
 	return strings.Contains(a.host, ".") && !a.isLoopback() && !ip.IsPrivate() && a.host != "host.docker.internal"
 }
 
+// isContainerURL reports whether a text is a URL with the name of a container, which only other containers can resolve.
+func isContainerURL(text string) bool {
+	a := parseAddress(text)
+	return strings.Contains(text, "://") && containerName.MatchString(a.host) && !a.isLoopback()
+}
+
 // hostingDomain matches the hosts under which platforms publish the programs of their customers, and bare addresses.
 var hostingDomain = regexp.MustCompile(`\.(onrender\.com|herokuapp\.com|railway\.app|fly\.dev|vercel\.app|koyeb\.app|` +
 	`azurewebsites\.net|run\.app|appspot\.com|elasticbeanstalk\.com|pythonanywhere\.com|cyclic\.(app|sh)|glitch\.me|` +

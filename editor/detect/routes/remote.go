@@ -93,8 +93,8 @@ func (r *router) replaceRemote(f *frontEnd, m mention, s *server) {
 	r.addAddress(f, m, s)
 
 	if f.Pages == Rendered {
-		f.Project.Warn(m.at, "browsers call %s instead of %s, but the server of the front end still calls that "+
-			"address; write http://localhost:%d here", s.Service, m.host, s.mainPort())
+		f.Project.Warn(m.at, "browsers call %s instead of %s, but a server of the front end would still call that "+
+			"address; if it has one, write http://localhost:%d here", s.Service, m.host, s.mainPort())
 	} else {
 		f.Project.Note(m.at, "browsers call %s instead of %s", s.Service, m.host)
 	}

@@ -403,6 +403,22 @@ var variableExamples = map[string]example{
 		want:    map[string]string{"client VITE_NOTES": ""},
 		finding: "client/.env.production:1: the pages send their requests to a.onrender.com, and not to api",
 	},
+	"the name of a container": {
+		files: files{
+			"client/src/main.js":     "fetch(import.meta.env.VITE_API_URL + import.meta.env.VITE_API_BASE)",
+			"client/.env.production": "VITE_API_URL=http://shop-api:5000/api\nVITE_API_BASE=v1\n",
+		},
+		want:    map[string]string{"client VITE_API_URL": "http://localhost:5000/api", "client VITE_API_BASE": ""},
+		finding: "VITE_API_URL leads to api instead of shop-api",
+	},
+	"the name of another server's container in a sample": {
+		files: withChat(files{
+			"client/src/main.js":  "fetch(import.meta.env.VITE_SERVER_URL)",
+			"client/.env.example": "VITE_SERVER_URL=http://chat:4000\n",
+		}),
+		want:    map[string]string{"client VITE_SERVER_URL": "http://localhost:4000"},
+		finding: "VITE_SERVER_URL leads to chat instead of chat:4000",
+	},
 	"the author's server, and a Dockerfile that takes no variables": {
 		files: files{
 			"client/Dockerfile":      "FROM node\nCOPY . .\nRUN npm run build\n",

@@ -19,6 +19,11 @@ func isForProduction(s detect.Setting) bool { return strings.Contains(path.Base(
 
 func isRemoteSetting(s detect.Setting) bool { return parseAddress(s.Value).isRemote() }
 
+// isUnusableSetting reports whether a setting has an address that does not lead browsers to the project's own server.
+func isUnusableSetting(s detect.Setting) bool {
+	return isRemoteSetting(s) || (image.IsPublic(s.Name) && isContainerURL(s.Value))
+}
+
 // readSettings reads the env files of the front end, including their samples.
 func (f *frontEnd) readSettings() {
 	var development, production []detect.Setting
@@ -107,7 +112,7 @@ func (r *router) completeVariables(f *frontEnd) {
 	slices.Sort(names)
 
 	for _, name := range slices.Compact(names) {
-		remote := slices.IndexFunc(f.settings[name], isRemoteSetting)
+		remote := slices.IndexFunc(f.settings[name], isUnusableSetting)
 		switch {
 		case remote >= 0 && (uses[name] != nil || image.IsPublic(name)):
 			r.replaceRemoteSetting(f, f.settings[name][remote])
@@ -120,8 +125,8 @@ func (r *router) completeVariables(f *frontEnd) {
 // ownSiteName matches the variables for the address of the front end itself.
 var ownSiteName = regexp.MustCompile(`SITE|CLIENT|FRONT|APP_URL$|PUBLIC_URL$`)
 
-// replaceRemoteSetting handles a variable with an address on the internet. If that is the server of the project's
-// author, the pages must not send the data of their users there.
+// replaceRemoteSetting handles a variable with the address of a container, or with one on the internet. If that is the
+// server of the project's author, the pages must not send the data of their users there.
 func (r *router) replaceRemoteSetting(f *frontEnd, line detect.Setting) {
 	remote := mention{parseAddress(line.Value), line.At}
 	value := f.developmentValue(line.Name)
@@ -129,6 +134,14 @@ func (r *router) replaceRemoteSetting(f *frontEnd, line detect.Setting) {
 	s := r.serverFor(line.Name)
 	if known := f.findAddress(parseAddress(value)); known != nil {
 		s = known.server
+	}
+
+	if isContainerURL(value) {
+		value = ""
+	}
+
+	if named := slices.IndexFunc(r.servers, func(s *server) bool { return s.Service == remote.host }); named >= 0 && s != nil {
+		s = r.servers[named]
 	}
 
 	switch {
@@ -145,7 +158,7 @@ func (r *router) replaceRemoteSetting(f *frontEnd, line detect.Setting) {
 	}
 
 	f.Project.Note(line.At, "%s leads to %s instead of %s; to change that, run: roboconf config set %s=ADDRESS",
-		line.Name, s.Service, remote.host, line.Name)
+		line.Name, s.Service, remote.origin(), line.Name)
 	r.setAddress(f, detect.Setting{Name: line.Name, Value: value, At: line.At}, s)
 }
 
