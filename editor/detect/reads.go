@@ -67,6 +67,8 @@ func form(suffixes, hint, pattern string, required *regexp.Regexp) readForm {
 var readForms = []readForm{
 	form(scriptSuffixes, "process.env", `process\.env\.([A-Za-z_]\w*)(\.\w+\()?`, dereferenced),
 	form(scriptSuffixes, "process.env", `process\.env\[`+quotedName+`()`, nil),
+	// The name of a table in an SQL statement
+	form(scriptSuffixes, "${process.env", `\b(?:FROM|INTO|UPDATE|TABLE|EXISTS) +\W{0,2}\$\{process\.env\.(\w+)\}()`, always),
 	form(scriptSuffixes, "env.", `\benv\.`+upperName+`\b()`, nil),
 	{scriptSuffixes, "import.meta.env", regexp.MustCompile(`import\.meta\.env\.` + upperName + `()`), nil, true},
 	// zod, t3-env, envalid and Joi

@@ -78,6 +78,8 @@ func TestWaysToReadAVariable(t *testing.T) {
 		{nodeServer, "a.js", "sign(process.env.NAME)", false},
 		{nodeServer, "a.js", "process.env.NAME.split(',')", true},
 		{nodeServer, "a.js", `process.env["NAME"]`, false},
+		{nodeServer, "a.js", "query(`SELECT * FROM ${process.env.NAME}`)", true},
+		{nodeServer, "a.js", "log(`a mail from ${process.env.NAME}`)", false},
 		{nodeServer, "a.js", "const {\n  A = 1,\n  NAME,\n} = process.env;", false},
 		{nodeServer, "a.tsx", "<a>{process.env.NAME}</a>", false},
 		{nodeServer, "a.ts", "const env = z.object({\n  NAME: z.string().min(32),\n})", true},
