@@ -81,3 +81,17 @@ func TestServersOnLocalhost(t *testing.T) {
 		}
 	}
 }
+
+func TestAddressInTheSettingsForDevelopment(t *testing.T) {
+	for _, isEarlierModel := range []bool{false, true} {
+		p := projectOf("config/config.development.json", `{"dsn": "root:top@tcp(127.0.0.1:3306)/shop"}`)
+		p.EarlierModel = isEarlierModel
+
+		d := &Description{Needs: []Need{{Service: MariaDB}}}
+		p.findLocalServers(d)
+
+		if got := d.Needs[0].Local; (got == nil) != isEarlierModel {
+			t.Errorf("for an earlier model: %t, got %+v", isEarlierModel, got)
+		}
+	}
+}

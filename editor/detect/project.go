@@ -202,6 +202,8 @@ const maxSearchedFiles, maxFileSize, maxSearchedBytes = 600, 128 << 10, 1 << 20
 var (
 	codeFile = regexp.MustCompile(`\.(py|[cm]?[jt]s|go|java|kt|rb|php|properties|ya?ml|prisma|sh)$|(^|/)\.?env[._-]\w+$|` +
 		`^(\.?(example|sample))?\.env$|^(config|ormconfig|database|default)\.json$`)
+	// developmentSettings matches the files with the settings for a developer's computer.
+	developmentSettings = regexp.MustCompile(`^(config|settings)[._-](development|dev|local)\.json$`)
 	// ignoredCode matches tests, examples and third-party code.
 	ignoredCode = regexp.MustCompile(`(^|/)(\.[^/]+|node_modules|vendor|venv|site-packages|__tests__|tests?|spec|e2e|testdata|` +
 		`docs?|examples?|migrations|static|assets|dist)/|(^|/)(test_|conftest)|[._](test|spec|min)\.\w+$|[._-]lock\.`)
@@ -251,7 +253,9 @@ func (p *Project) codeFiles() []string {
 		if len(p.searchedFiles) == maxSearchedFiles || bytesLeft <= 0 {
 			break
 		}
-		if !codeFile.MatchString(path.Base(name)) || ignoredCode.MatchString(name) {
+
+		isCode := codeFile.MatchString(path.Base(name)) || (!p.EarlierModel && developmentSettings.MatchString(path.Base(name)))
+		if !isCode || ignoredCode.MatchString(name) {
 			continue
 		}
 
