@@ -227,11 +227,33 @@ var commentLine = regexp.MustCompile(`(?m)^[ \t]*(//|/?\*).*`)
 // constantValue matches a boolean or a quoted string, which may be a path relative to the folder of its file.
 const constantValue = `(?:(?:path\.)?(?:resolve|join)\(\s*__dirname,\s*)?(?:"([^"\n]*)"|'([^'\n]*)'|(true|false)\b)`
 
-// configValue returns the first constant value of a key in the text of a configuration file, or "".
+// unsetVariable matches the optional variable before a default.
+const unsetVariable = `(?:[\w.]*env\.\w+\s*(?:\|\||\?\?)\s*)?`
+
+// choiceOfTexts matches a condition that chooses between two texts. Its groups are the condition and the texts.
+const choiceOfTexts = `([^?,:{}]+)\?\s*["']([^"'\n]*)["']\s*:\s*["']([^"'\n]*)["']`
+
+// trueInBuild matches the conditions that hold in a production build. Others test for development, or for a variable
+// that only the author's hosting platform sets.
+var trueInBuild = regexp.MustCompile(`^\(?[\w.]+ *===? *["'](production|build)["']\)?$|` +
+	`^\(?[\w.]+ *!==? *["'](development|serve)["']\)?$|^(?i:(is_?)?(prod|production|build)|!(is_?)?dev\w*)$`)
+
+// configValue returns the value of a key in the text of a configuration file, or "". That is its first constant value,
+// or else the text that a condition chooses for a production build.
 func configValue(text, key string) string {
-	found := regexp.MustCompile(`\b` + key + `["']?\s*:\s*` + constantValue).FindStringSubmatch(text)
+	prefix := `\b` + key + `["']?\s*:\s*`
+	if found := regexp.MustCompile(prefix + unsetVariable + constantValue).FindStringSubmatch(text); found != nil {
+		return found[1] + found[2] + found[3]
+	}
+
+	found := regexp.MustCompile(prefix + choiceOfTexts).FindStringSubmatch(text)
 	if found == nil {
 		return ""
 	}
-	return found[1] + found[2] + found[3]
+
+	if trueInBuild.MatchString(strings.TrimSpace(found[1])) {
+		return found[2]
+	}
+
+	return found[3]
 }
