@@ -158,7 +158,7 @@ func (p *Project) findSQLFiles(d *Description, s Service) (schema string, isShar
 		return "", false
 	}
 
-	return p.findSchema(s)
+	return p.findSchema(d, s)
 }
 
 // noteUnnumberedFiles adds a finding for each SQL file in a folder of migrations that SchemaProcess does not apply.

@@ -92,9 +92,15 @@ var (
 )
 
 // findSchema returns the SQL that users would load by hand, or "" if there is none. See Need for the results.
-func (p *Project) findSchema(s Service) (schema string, isShared bool) {
+func (p *Project) findSchema(d *Description, s Service) (schema string, isShared bool) {
 	suffixes := append([]string{".java", ".kt", ".php", ".properties", ".json", "application.yml"}, sourceSuffixes...)
-	if len(p.Search(makesTables, suffixes...)) > 0 {
+	if matches := p.Search(makesTables, suffixes...); len(matches) > 0 {
+		if script := p.findTableScript(d, matches); script.File != "" {
+			p.warnOfTableScript(script)
+		} else {
+			p.noteDocumentedSQL(s)
+		}
+
 		return "", false
 	}
 
