@@ -1,6 +1,7 @@
 package scaffold
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -93,6 +94,15 @@ func TestASpringAPIThatAnswersUnknownPathsWith500(t *testing.T) {
 		}, InitOptions{})
 		if recipe := p.read(webRecipe); strings.Contains(recipe, "ready = tcp") != checksPortOnly {
 			t.Errorf("for %q, the recipe is:\n%s", code, recipe)
+		}
+
+		plan, err := PlanInit(t.Context(), p.root, InitOptions{Reset: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if notes := fmt.Sprint(plan.App.Notes); strings.Contains(notes, "is not rolled back") != checksPortOnly {
+			t.Errorf("for %q, the notes are: %s", code, notes)
 		}
 	}
 }

@@ -167,6 +167,8 @@ func (c *conversion) publishPorts(s *service) {
 
 	if !c.source.EarlierModel && s.failsAtRoot() {
 		s.setKey(load.KeyReady, "tcp") // Spring opens its port only when it has started
+		c.note(s.Name, Changed, "", "it answers GET / with an error, so only its port is checked, and a release whose "+
+			"requests fail is not rolled back; to check a path, write into its recipe.properties: ready = http /PATH")
 	}
 }
 
