@@ -380,18 +380,16 @@ func (s *Running) openManager(ctx context.Context) error {
 		BeforeStop:  s.beforeStopHook(managerReady),
 		BeforeStart: s.beforeStartHook(managerReady),
 		InstanceSecret: func(app string, uses []model.SecretUse) (string, error) {
-			if ref := uses[0].Ref; ref.Generated() {
-				return s.generated.Value(app, ref)
-			}
 			return s.forEvent(app).secretResolver().Value(uses)
 		},
-		Folder:      func(app string) string { return s.forEvent(app).Source },
-		Mail:        func(app string) (mail.Sender, error) { return s.forEvent(app).mailSender() },
-		Preferences: func(app string) string { return s.forEvent(app).Current().settingsDir() },
-		Webhook:     func(app, key string) (webhook.Hook, error) { return s.forEvent(app).webhookFor(key) },
-		Environment: s.Environment,
-		Takeover:    s.Takeover.forManager(),
-		Restarts:    s.Platform().Restarts,
+		GeneratedSecret: s.generated.Value,
+		Folder:          func(app string) string { return s.forEvent(app).Source },
+		Mail:            func(app string) (mail.Sender, error) { return s.forEvent(app).mailSender() },
+		Preferences:     func(app string) string { return s.forEvent(app).Current().settingsDir() },
+		Webhook:         func(app, key string) (webhook.Hook, error) { return s.forEvent(app).webhookFor(key) },
+		Environment:     s.Environment,
+		Takeover:        s.Takeover.forManager(),
+		Restarts:        s.Platform().Restarts,
 	}, s.faults.Connect)
 	if err != nil {
 		return s.withRecoveryAdvice(err)

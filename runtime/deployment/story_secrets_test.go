@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -175,6 +176,51 @@ func TestGeneratedSecretIsDrawnOnce(t *testing.T) {
 		s.Up()
 		s.wantPassword(password)
 		s.wantOnlyOn(password, "/db", "/shop")
+		s.Remove()
+	})
+}
+
+// A user who has signed in must stay signed in, whichever replica gets the next request.
+func TestReplicasShareTheirGeneratedSecret(t *testing.T) {
+	const graph = `VM { installer: target; children: Web, Admin; }
+facet http-backend { exports: ip; }
+Web { installer: script; facets: http-backend; exports: port = 80, random[secret] key; }
+Admin { installer: script; exports: port = 81, random[secret] key; }
+`
+	machine := func(name, component string) string {
+		return "instance of VM { name: " + name + "; instance of " + component + " { name: app; } }\n"
+	}
+
+	fixture.Run(t, func(t *testing.T) {
+		instances := machine("web", "Web") + machine("admin", "Admin")
+		story := shop(t, fixture.Files{fixture.Graph: graph, fixture.Instances: instances})
+		s := secretStory{story, story.RecordRecipes()}
+		s.Up()
+
+		webKey := s.got("/web/app", "key")
+		adminKey := s.got("/admin/app", "key")
+
+		s.Write(fixture.Files{model.RolloutFile: "surge Web by 1\nsurge Admin by 1\n"})
+		s.Edit(fixture.Graph, "port = 80", "port = 90")
+		s.Edit(fixture.Graph, "port = 81", "port = 91")
+		s.succeed(withRestart, 4)
+
+		s.Write(fixture.Files{fixture.Instances: instances + machine("web2", "Web") + machine("admin2", "Admin")})
+		s.succeed(withRestart, 8)
+
+		for path, want := range map[string]string{
+			"/web/app": webKey, "/web-surge/app": webKey, "/web2/app": webKey,
+			"/admin/app": adminKey, "/admin-surge/app": adminKey,
+		} {
+			if got := s.got(path, "key"); got != want {
+				t.Errorf("%s got the key %q, want %q", path, got, want)
+			}
+		}
+
+		if own := s.got("/admin2/app", "key"); own == adminKey || adminKey == webKey {
+			t.Errorf("instances without a load balancer share a key: %q, %q, %q", webKey, adminKey, own)
+		}
+
 		s.Remove()
 	})
 }

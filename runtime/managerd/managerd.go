@@ -48,9 +48,12 @@ type Config struct {
 	Invite func(key target.Key) (string, error)
 	// Secret returns the value of ${secret:name} in the properties of targets. When nil, there are no secrets.
 	Secret func(app, name string) (string, error)
-	// InstanceSecret returns the value of a secret that the variables of an application refer to. uses lists all places
-	// that refer to it, and is never empty. Calls are sequential. When nil, there are no such secrets.
+	// InstanceSecret returns the value of a user's secret that the variables of an application refer to. uses lists all
+	// places that refer to it, and is never empty. Calls are sequential. When nil, there are no such secrets.
 	InstanceSecret func(app string, uses []model.SecretUse) (string, error)
+	// GeneratedSecret is like InstanceSecret, but for a generated secret. If that has no value yet, it gets the value of
+	// one of the replicas, which are paths of instances.
+	GeneratedSecret func(app string, ref model.SecretRef, replicas ...string) (string, error)
 	// Origin returns the information about the deployment that goes into the labels of a new machine. It may be nil.
 	Origin func(m manager.Machine) target.Origin
 	// Permit returns the properties that the target of a machine may use, before references in them are resolved. If it

@@ -3,9 +3,11 @@ package managerd
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
@@ -106,11 +108,46 @@ func (s *secretServer) valueFor(app App, machine string, id message.SecretID) (s
 		return "", i18n.Errorf("no instance on %s exports or imports it", machine)
 	}
 
-	if s.m.cfg.InstanceSecret == nil {
-		return "", i18n.Errorf("this manager has no store of secrets")
+	ref := uses[0].Ref
+	switch cfg := &s.m.cfg; {
+	case ref.Generated() && cfg.GeneratedSecret != nil:
+		ref.Path = permanentPath(owner, ref.Path)
+		return cfg.GeneratedSecret(id.App, ref, balancedReplicas(owner, ref.Path)...)
+	case !ref.Generated() && cfg.InstanceSecret != nil:
+		return cfg.InstanceSecret(id.App, uses)
 	}
 
-	return s.m.cfg.InstanceSecret(id.App, uses)
+	return "", i18n.Errorf("this manager has no store of secrets")
+}
+
+// permanentPath returns the path of the instance that a temporary replica stands in for, whose sessions and data it must
+// be able to use. It returns any other path unchanged.
+func permanentPath(app App, path string) string {
+	name, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
+	root := "/" + name
+	if st, _ := app.Status(root); st.Surge && st.CopyOf != "" {
+		return st.CopyOf + strings.TrimPrefix(path, root)
+	}
+
+	return path
+}
+
+// balancedReplicas returns the permanent instances among which a load balancer spreads the requests for an instance.
+// Each of them must accept the sessions and tokens that the others have signed.
+func balancedReplicas(app App, path string) (replicas []string) {
+	own := model.Find(app.Instances, path)
+	facet := app.Graph.Facet(agent.BackendPrefix)
+	if own == nil || facet == nil || !app.Graph.HasFacet(app.Graph.Component(own.Component), facet) {
+		return nil
+	}
+
+	for other, i := range model.Walk(app.Instances) {
+		if i.Component == own.Component && permanentPath(app, other) == other {
+			replicas = append(replicas, other)
+		}
+	}
+
+	return replicas
 }
 
 // secretUses returns the variables of an application that contain secrets, by reference. The result is cached until the

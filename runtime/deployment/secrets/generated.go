@@ -60,9 +60,9 @@ func (g *Generated) List(app string) ([]api.GeneratedSecret, error) {
 	return form.Secrets, nil
 }
 
-// Value returns a secret. The first call generates and stores it. It consists of 26 capital letters and digits, with
-// 130 random bits.
-func (g *Generated) Value(app string, ref model.SecretRef) (string, error) {
+// Value returns a secret. The first call stores it: as the value of the first of the replicas that has one, or else as
+// 26 random capital letters and digits, with 130 bits. replicas are paths of instances.
+func (g *Generated) Value(app string, ref model.SecretRef, replicas ...string) (string, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
@@ -76,7 +76,15 @@ func (g *Generated) Value(app string, ref model.SecretRef) (string, error) {
 		return all[at].Value, nil
 	}
 
-	all = slices.Insert(all, at, api.GeneratedSecret{Path: ref.Path, Name: ref.Name, Value: rand.Text()})
+	value := rand.Text()
+	for _, path := range replicas {
+		if shared, found := findSecret(all, path, ref.Name); found {
+			value = all[shared].Value
+			break
+		}
+	}
+
+	all = slices.Insert(all, at, api.GeneratedSecret{Path: ref.Path, Name: ref.Name, Value: value})
 	if err := g.write(app, all); err != nil {
 		return "", err
 	}
