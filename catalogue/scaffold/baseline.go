@@ -72,6 +72,8 @@ type baseline struct {
 	listed []string
 	// onDetectionRead, if it is not nil, is called with each file that the detection of the program reads.
 	onDetectionRead func(name string)
+	// knownPages saves time in a series of conversions of the same files; see parts.Repository.KnownPages.
+	knownPages map[string]bool
 }
 
 // readBaseline reads the baseline file in the folder of a model, and parses the names of its services and its balancer.

@@ -66,6 +66,7 @@ func (d *detection) choices() detect.Choices {
 
 func (d *detection) repository(dockerfile string) parts.Repository {
 	r := parts.Repository{FS: os.DirFS(d.root), Files: d.files, Choices: d.choices(), OnRead: d.onDetectionRead}
+	r.KnownPages = d.knownPages
 	r.Chosen = d.Parts
 	if d.App != "" {
 		r.Chosen = []string{d.App}

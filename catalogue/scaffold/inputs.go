@@ -67,12 +67,15 @@ func (c *conversion) shapingVariables(ctx context.Context, root string) map[stri
 	needed := maps.Clone(c.variables)
 	maps.DeleteFunc(needed, func(_ string, v compose.Variable) bool { return !v.IsSet })
 
+	choices := c.choices
+	choices.knownPages = map[string]bool{}
+
 	want := fileTexts(c.app)
 	keepIfSame := func(change func(map[string]compose.Variable)) bool {
 		variables := maps.Clone(needed)
 		change(variables)
 
-		other, err := c.choices.convert(ctx, root, c.withOnly(variables))
+		other, err := choices.convert(ctx, root, c.withOnly(variables))
 		isSame := err == nil && maps.Equal(fileTexts(other), want)
 		if isSame {
 			needed = variables

@@ -38,6 +38,10 @@ var stringOrComment = regexp.MustCompile(`(?s)"(?:[^"\\\n]|\\.)*"|//[^\n]*|/\*.*
 
 // stripJSONComments removes the comments from JSON, and keeps the line numbers.
 func stripJSONComments(text string) string {
+	if json.Valid([]byte(text)) { // this is much faster for a large lock file
+		return text
+	}
+
 	return stringOrComment.ReplaceAllStringFunc(text, func(match string) string {
 		if match[0] == '"' {
 			return match

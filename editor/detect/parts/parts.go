@@ -36,6 +36,8 @@ type Repository struct {
 	Volumes []detect.Volume
 	// OnRead has the meaning of detect.Project.OnRead.
 	OnRead func(name string)
+	// KnownPages, if it is not nil, lets Built remember which folders have pages. OnRead then misses their files.
+	KnownPages map[string]bool
 }
 
 // Part is a described part.
@@ -275,10 +277,19 @@ func (r Repository) describe(c candidate, candidates []candidate, own detect.Cho
 
 // Built returns the part in a folder from which a Compose file builds an image. Its description only has its role.
 func Built(r Repository, dir string) Part {
+	hasPages, isKnown := r.KnownPages[dir]
+	if !isKnown {
+		hasPages = r.hasPages(candidate{dir: dir})
+	}
+
+	if r.KnownPages != nil {
+		r.KnownPages[dir] = hasPages
+	}
+
 	return Part{
 		Part:        detect.Part{Dir: dir, Folder: dir},
 		Project:     r.project(dir, nil, detect.Choices{IsPart: true}),
-		Description: &detect.Description{HasPages: r.hasPages(candidate{dir: dir})},
+		Description: &detect.Description{HasPages: hasPages},
 	}
 }
 
