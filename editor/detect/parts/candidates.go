@@ -314,7 +314,7 @@ func (r Repository) plainPages(found []candidate) []candidate {
 
 // manifestIn returns the path of the manifest that selects the language of a folder, or "" if it has none.
 func (r Repository) manifestIn(dir string) string {
-	var p detect.Project
+	p := detect.Project{Choices: detect.Choices{EarlierModel: r.Choices.EarlierModel}}
 	first, _ := slices.BinarySearch(r.Files, strings.TrimPrefix(dir+"/", "./"))
 	for _, name := range r.Files[first:] {
 		if !isBelow(name, dir) {
@@ -324,7 +324,7 @@ func (r Repository) manifestIn(dir string) string {
 	}
 
 	for _, l := range all.Languages() {
-		if names := p.Glob(l.Manifests...); len(names) > 0 && !l.Weak {
+		if names := p.Glob(l.Manifests...); len(names) > 0 && !l.Weak && (l.Matches == nil || l.Matches(&p)) {
 			return path.Join(dir, names[0])
 		}
 	}

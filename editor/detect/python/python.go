@@ -19,6 +19,13 @@ var Language = detect.Language{
 	Describe:  describe,
 	Tools:     tools,
 	Manifests: []string{"requirements.txt", pyproject, pipfile, "requirements/*.txt", "requirement*.txt", "setup.py"},
+	Matches:   mayBePython,
+}
+
+// mayBePython reports false for a Node project that has a list of requirements, but no Python code.
+func mayBePython(p *detect.Project) bool {
+	isPython := func(name string) bool { return strings.HasSuffix(name, ".py") }
+	return p.EarlierModel || !p.Has("package.json") || slices.ContainsFunc(p.Files, isPython)
 }
 
 // Scripts is Python for projects that only have source files.
