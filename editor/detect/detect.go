@@ -25,7 +25,8 @@ type Language struct {
 	Programs []string
 	// Weak is set if the manifests are only source files, which projects in other languages may have too.
 	Weak bool
-	// Matches, unless it is nil, is a further condition for a project that has one of the manifests.
+	// Matches, unless it is nil, is a further condition for a project that has one of the manifests. Unless Weak is set,
+	// it may only look at the names of files.
 	Matches func(p *Project) bool
 	// Tools is the language's table of migration tools, workers and schedulers; see Project.UseTools.
 	Tools []Tool
@@ -267,11 +268,24 @@ func (p *Project) chooseLanguage(languages []Language) (Language, error) {
 	p.Manifest = found[index].manifest
 
 	for _, other := range found {
-		if other.Name != found[index].Name && !other.Weak {
+		switch {
+		case other.Name == found[index].Name || other.Weak:
+		case other.manifest == "package.json" && p.hasOwnPages():
+			p.Warn(Place{File: other.manifest}, "these pages are not built or served, because their folder also has a %s "+
+				"program; move them into a folder such as frontend, and run: roboconf init --reset", found[index].Name)
+		default:
 			p.Note(Place{File: other.manifest}, "it is not built, because this is taken for a %s project; "+
 				"if it is %s: roboconf init --from %s", found[index].Name, other.Name, other.manifest)
 		}
 	}
 
 	return found[index].Language, nil
+}
+
+// hasOwnPages reports whether package.json builds a front end of its own, rather than the assets of a server.
+func (p *Project) hasOwnPages() bool {
+	manifest := p.Code("package.json")
+	isVite := p.Has("index.html") && strings.Contains(manifest, `"vite"`)
+
+	return isVite || (p.Has("public/index.html") && strings.Contains(manifest, `"react-scripts"`))
 }

@@ -20,6 +20,16 @@ func TestAPartMayImportThroughTheNameOfItsFolder(t *testing.T) {
 	expectParts(t, describeBuild(t, detect.Choices{IsPart: true}, project("backend/routes.py")).dockerfile, "!"+link)
 }
 
+func TestPagesBesideAPythonServerAreAFinding(t *testing.T) {
+	bundler := texts{"package.json": `{"devDependencies": {"vite": "7"}}`}
+
+	withPages := describeBuild(t, detect.Choices{}, pythonServer, bundler, texts{"index.html": "<p>"})
+	expectParts(t, withPages.findings, "package.json: these pages are not built or served")
+
+	onlyAssets := describeBuild(t, detect.Choices{}, pythonServer, bundler)
+	expectParts(t, onlyAssets.findings, "!these pages")
+}
+
 func TestADatabaseInMemoryIsAFinding(t *testing.T) {
 	for settings, want := range (texts{
 		"spring.datasource.url=jdbc:h2:mem:shop\n":  "application.properties:1: this database is in memory",

@@ -265,6 +265,20 @@ func TestLayouts(t *testing.T) {
 			},
 		},
 		{
+			name:  "a server without a manifest",
+			files: []files{in("client", vite), {"server/cmd/shop/main.go": "package main"}},
+			want: []string{
+				"client: front end in client",
+				"server/: not started: it has no manifest, such as package.json, go.mod or requirements.txt; " +
+					"add one or a Dockerfile, and run roboconf init again",
+			},
+		},
+		{
+			name:  "requirements without Python code",
+			files: []files{in("backend", express), in("client", vite), {"backend/requirements.txt": "express"}},
+			want:  []string{"backend: server in backend", "client: front end in client"},
+		},
+		{
 			name:  "submodules",
 			files: []files{in("api", express), {".gitmodules": "[submodule]\n\tpath = api\n[submodule]\n\tpath = client\n"}},
 			want: []string{

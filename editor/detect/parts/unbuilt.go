@@ -60,6 +60,36 @@ func (r Repository) nxFolders() (dirs []string) {
 	return dirs
 }
 
+// serverCode matches a source file in a folder at the top that is named like a server. Its group is that folder.
+var serverCode = regexp.MustCompile(`^((?i:back-?end|server|api))/.*\.(go|java|kt|py|rb|php|cs|[cm]?[jt]s)$`)
+
+// serversWithoutManifest returns the folders that seem to have the code of a server, but that no candidate covers.
+func (r Repository) serversWithoutManifest(candidates []candidate) (dirs []string) {
+	covered := r.otherLanguageFolders()
+	for _, c := range candidates {
+		if c.leftOut != reasonNoProgram {
+			covered = append(covered, c.folder)
+		}
+	}
+
+	if len(covered) == 0 || slices.Contains(covered, ".") || r.Dockerfile != "" {
+		return nil
+	}
+
+	for _, name := range r.Files {
+		m := serverCode.FindStringSubmatch(name)
+		if m == nil || slices.Contains(dirs, m[1]) || r.manifestIn(m[1]) != "" {
+			continue
+		}
+
+		if !slices.ContainsFunc(covered, func(dir string) bool { return dir == m[1] || isBelow(dir, m[1]) }) {
+			dirs = append(dirs, m[1])
+		}
+	}
+
+	return dirs
+}
+
 // unbuiltFindings returns a finding for each folder that seems to have a part, but cannot be a candidate.
 func (r Repository) unbuiltFindings(candidates []candidate) (findings []detect.Finding) {
 	add := func(dir string, text i18n.Text) {
@@ -74,6 +104,11 @@ func (r Repository) unbuiltFindings(candidates []candidate) (findings []detect.F
 			add(dir, i18n.Textf("not started: its language is not recognised; "+
 				"write a Dockerfile in this folder, and run roboconf init again"))
 		}
+	}
+
+	for _, dir := range r.serversWithoutManifest(candidates) {
+		add(dir, i18n.Textf("not started: it has no manifest, such as package.json, go.mod or requirements.txt; "+
+			"add one or a Dockerfile, and run roboconf init again"))
 	}
 
 	if dirs := r.nxFolders(); len(dirs) > 1 {
