@@ -85,6 +85,8 @@ var readForms = []readForm{
 	// None can be neither joined to a text nor converted to a number.
 	form(".py", "env", `(?:["'] *\+ *|\b(?:int|float)\()os\.(?:getenv|environ\.get)\(`+quotedName+`(\) *(?:or\b|if\b)?)`,
 		regexp.MustCompile(`^\) *$`)),
+	// This gives the text "None".
+	form(".py", "env", `(?m)= *str\(os\.(?:getenv|environ\.get)\(`+quotedName+`\)\)()\s*$`, always),
 	// django-environ, environs, python-decouple and Starlette
 	form(".py", "", `\b(?:env(?:\.(?:str|int|bool|list|url))?|config)\(\s*`+quotedName+`(.*)`, noDefault),
 

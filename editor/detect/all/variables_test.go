@@ -96,6 +96,8 @@ func TestWaysToReadAVariable(t *testing.T) {
 		{pythonServer, "a.py", `limit = int(os.getenv("NAME") or 5)`, false},
 		{pythonServer, "a.py", `limit = int(os.getenv("NAME", 5))`, false},
 		{pythonServer, "a.py", `a = os.getenv("NAME")`, false},
+		{pythonServer, "a.py", `a = str(os.getenv("NAME"))`, true},
+		{pythonServer, "a.py", `a = str(os.getenv("NAME")) == "1"`, false},
 		{pythonServer, "a.py", `a = os.getenv("NAME").split(",")`, true},
 		{pythonServer, "a.py", `a = config("NAME", cast=str)`, true},
 		{pythonServer, "a.py", `a = env("NAME", default="")`, false},
