@@ -49,3 +49,20 @@ func TestADatabaseInMemoryIsAFinding(t *testing.T) {
 		expectParts(t, b.findings, want)
 	}
 }
+
+func TestAStartScriptWhoseFileDoesNotListen(t *testing.T) {
+	files := texts{
+		"package.json": `{"scripts": {"build": "tsc", "start": "node dist/app.js"},
+			"dependencies": {"express": "5", "typescript": "5"}}`,
+		"tsconfig.json": `{"compilerOptions": {"outDir": "dist"}}`,
+		"src/app.ts":    "export default express()",
+		"src/server.ts": "import app from './app'\napp.listen(5000)",
+	}
+
+	b := describeBuild(t, detect.Choices{}, files)
+	expectParts(t, b.dockerfile, `CMD ["node", "dist/server.js"]`)
+	expectParts(t, b.findings, "so dist/server.js runs instead")
+
+	b = describeBuild(t, detect.Choices{}, files, texts{"src/app.ts": "express().listen(5000)"})
+	expectParts(t, b.dockerfile, `CMD ["node", "dist/app.js"]`)
+}

@@ -173,6 +173,10 @@ func (p *project) startCommand() string {
 	case p.ownServerScript(last) != "":
 		name := p.ownServerScript(last)
 		return cmp.Or(p.withoutNodemon(p.entry.Scripts[name]), inFolder(p.entry, p.directCommand(p.entry, name)))
+	case p.listeningSibling(script) != "":
+		file := p.listeningSibling(script)
+		p.Note(p.lineOf(p.entry, "start"), "this file only defines the application, so %s runs instead", file)
+		return inFolder(p.entry, p.programCommand(detect.Line("node %s", file)))
 	case p.withoutNodemon(script) != "":
 		return p.withoutNodemon(script)
 	case script != "":
@@ -205,6 +209,35 @@ func (p *project) startCommand() string {
 	}
 
 	return inFolder(p.app, p.programCommand(program+detect.Line(" %s", name)))
+}
+
+var (
+	// startsAppFile matches a script that runs app.js. Its group is the folder of that file.
+	startsAppFile = regexp.MustCompile(`^node (?:\./)?((?:\w+/)*)app\.js$`)
+	importsApp    = regexp.MustCompile(`["']\./app(\.js)?["']`)
+)
+
+// listeningSibling returns the server.js that imports the app.js of a start script, if only server.js listens. The
+// author of such a script only ever runs the one for development. It returns "" for any other script.
+func (p *project) listeningSibling(script string) string {
+	m := startsAppFile.FindStringSubmatch(script)
+	if m == nil {
+		return ""
+	}
+
+	dir := m[1]
+	sourceOf := func(stem string) string {
+		inSource := compiledPath.ReplaceAllString(dir, "${1}src/") + stem
+		return p.Code(p.First(p.entry.path(inSource+".ts"), p.entry.path(dir+stem+".js")))
+	}
+
+	app := sourceOf("app")
+	server := sourceOf("server")
+	if app == "" || listenCall.MatchString(app) || !strings.Contains(server, ".listen(") || !importsApp.MatchString(server) {
+		return ""
+	}
+
+	return dir + "server.js"
 }
 
 // frontEndWord matches the usual names of the script or the folder of a front end.
