@@ -50,3 +50,14 @@ func TestExcerptKeepsTheErrorBeforeALongObjectOfNode(t *testing.T) {
 		t.Errorf("the excerpt is %q", got)
 	}
 }
+
+func TestExcerptKeepsThePlaceOfASyntaxErrorInNode(t *testing.T) {
+	const cause = "file:///app/routes.js:3\nimport User from './user.js';\n       ^^^^\nSyntaxError: no default export"
+
+	output := cause + "\n" + strings.Repeat("    at async ModuleJob.run (node:internal/modules/esm/module_job:431:5)\n", 4) +
+		"\nNode.js v24.16.0"
+
+	if got := strings.Join(outputExcerpt(strings.Split(output, "\n")), "\n"); got != cause {
+		t.Errorf("the excerpt is:\n%s", got)
+	}
+}

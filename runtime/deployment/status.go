@@ -37,12 +37,28 @@ var errorLinePattern = regexp.MustCompile(
 // of the failure out of them, that line is put in front.
 func outputExcerpt(lines []string) []string {
 	const shown = 5
-	first := max(0, len(lines)-shown)
-	if at := causeIndex(lines); at >= 0 && at < first {
-		return slices.Concat([]string{lines[at], "…"}, lines[first:])
+	last := withoutNodeInternals(lines)
+	last = last[max(0, len(last)-shown):]
+
+	if at := causeIndex(lines); at >= 0 && at < len(lines)-shown && !slices.Contains(last, lines[at]) {
+		return slices.Concat([]string{lines[at], "…"}, last)
 	}
 
-	return lines[first:]
+	return last
+}
+
+// nodeInternal matches the lines of a crash that are about Node.js itself.
+var nodeInternal = regexp.MustCompile(`^\s+at .*\bnode:internal/.*[\d)]$|^Node\.js v\d`)
+
+// withoutNodeInternals removes the lines that would push the file and the line of an error out of an excerpt.
+func withoutNodeInternals(lines []string) []string {
+	if !slices.ContainsFunc(lines, nodeInternal.MatchString) {
+		return lines
+	}
+
+	return slices.DeleteFunc(slices.Clone(lines), func(line string) bool {
+		return nodeInternal.MatchString(line) || strings.TrimSpace(line) == ""
+	})
 }
 
 // causeIndex returns the index of the line that best explains why a program has failed, or -1.
