@@ -202,8 +202,8 @@ const maxSearchedFiles, maxFileSize, maxSearchedBytes = 600, 128 << 10, 1 << 20
 var (
 	codeFile = regexp.MustCompile(`\.(py|[cm]?[jt]s|go|java|kt|rb|php|properties|ya?ml|prisma|sh)$|(^|/)\.?env[._-]\w+$|` +
 		`^(\.?(example|sample))?\.env$|^(config|ormconfig|database|default)\.json$`)
-	// developmentSettings matches the files with the settings for a developer's computer.
-	developmentSettings = regexp.MustCompile(`^(config|settings)[._-](development|dev|local)\.json$`)
+	// moreSettings matches the files with the settings for a developer's computer, and those of LoopBack.
+	moreSettings = regexp.MustCompile(`^((config|settings)[._-](development|dev|local)|datasources)\.json$`)
 	// ignoredCode matches tests, examples and third-party code.
 	ignoredCode = regexp.MustCompile(`(^|/)(\.[^/]+|node_modules|vendor|venv|site-packages|__tests__|tests?|spec|e2e|testdata|` +
 		`docs?|examples?|migrations|static|assets|dist)/|(^|/)(test_|conftest)|[._](test|spec|min)\.\w+$|[._-]lock\.`)
@@ -254,7 +254,7 @@ func (p *Project) codeFiles() []string {
 			break
 		}
 
-		isCode := codeFile.MatchString(path.Base(name)) || (!p.EarlierModel && developmentSettings.MatchString(path.Base(name)))
+		isCode := codeFile.MatchString(path.Base(name)) || (!p.EarlierModel && moreSettings.MatchString(path.Base(name)))
 		if !isCode || ignoredCode.MatchString(name) {
 			continue
 		}

@@ -66,3 +66,17 @@ func TestAStartScriptWhoseFileDoesNotListen(t *testing.T) {
 	b = describeBuild(t, detect.Choices{}, files, texts{"src/app.ts": "express().listen(5000)"})
 	expectParts(t, b.dockerfile, `CMD ["node", "dist/app.js"]`)
 }
+
+func TestTheAdapterOfAFrameworkNeedsItsDatabase(t *testing.T) {
+	files := texts{
+		"package.json": `{"scripts": {"start": "node server.js"}, "dependencies": {"loopback-connector-mysql": "7"}}`,
+	}
+
+	if needs := describeBuild(t, detect.Choices{}, nodeServer, files).Needs; len(needs) != 1 || needs[0].Service != detect.MariaDB {
+		t.Errorf("a new model needs %v", needs)
+	}
+
+	if needs := describeBuild(t, detect.Choices{EarlierModel: true}, nodeServer, files).Needs; len(needs) > 0 {
+		t.Errorf("an earlier model needs %v", needs)
+	}
+}

@@ -24,6 +24,13 @@ var drivers = []struct {
 	{detect.RabbitMQ, []string{"amqplib", "amqp-connection-manager", "rabbitmq-client"}},
 }
 
+// adapters are the packages through which a framework brings its own driver.
+var adapters = map[detect.Service][]string{
+	detect.PostgreSQL: {"loopback-connector-postgresql", "sails-postgresql", "@fastify/postgres"},
+	detect.MariaDB:    {"loopback-connector-mysql", "sails-mysql", "@fastify/mysql"},
+	detect.MongoDB:    {"loopback-connector-mongodb", "sails-mongo", "@fastify/mongodb"},
+}
+
 var (
 	prismaProvider = regexp.MustCompile(`(?s)datasource\s+\w+\s*\{[^}]*?provider\s*=\s*"(\w+)"`)
 	prismaVariable = regexp.MustCompile(`\b(?:url|directUrl)\s*[=:]\s*env\(["'](\w+)["']\)`)
@@ -70,8 +77,13 @@ func (p *project) findServerDependency(m *manifest, names ...string) string {
 func (p *project) proposeServices(d *detect.Description) {
 	embedded := p.findServerDependency(p.app, "sqlite3", "better-sqlite3") != ""
 	for _, driver := range drivers {
+		names := driver.packages
+		if !p.EarlierModel {
+			names = slices.Concat(names, adapters[driver.service])
+		}
+
 		for _, m := range p.runtimePackages() {
-			if name := p.findServerDependency(m, driver.packages...); name != "" {
+			if name := p.findServerDependency(m, names...); name != "" {
 				need := detect.Need{Service: driver.service, Driver: name, At: p.lineOf(m, name)}
 				d.NeedOneDatabase(need, embedded)
 			}
