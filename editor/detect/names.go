@@ -67,7 +67,8 @@ func (p *Project) readsVariable(name string) bool {
 		parts := strings.Split(text, name)
 		for n, after := range parts[1:] {
 			isWholeWord := after == "" || !singleWord.MatchString(after[:1])
-			if isWholeWord && variableReadPrefix.MatchString(parts[n][max(0, len(parts[n])-maxPrefixLength):]) {
+			beginsMessage := !p.EarlierModel && strings.HasPrefix(after, " ") && strings.TrimRight(parts[n], `"'`) != parts[n]
+			if isWholeWord && !beginsMessage && variableReadPrefix.MatchString(parts[n][max(0, len(parts[n])-maxPrefixLength):]) {
 				return true
 			}
 		}

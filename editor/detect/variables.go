@@ -7,8 +7,11 @@ import (
 	"strings"
 )
 
+// mongoCall matches the code before the URL in a call of the MongoDB driver.
+const mongoCall = `(?:mongoose\s*\.connect|MongoClient(?:\.connect)?)\(\s*`
+
 // passedToDriver matches a variable that the code passes as the URL to the MongoDB driver.
-var passedToDriver = regexp.MustCompile(`(?:mongoose\s*\.connect|MongoClient(?:\.connect)?)\(\s*` +
+var passedToDriver = regexp.MustCompile(mongoCall +
 	`(?:process\.env\.|os\.(?:getenv\(|environ\[|environ\.get\()["'])([A-Z_]+)\b`)
 
 var (
@@ -30,6 +33,8 @@ func (d *Description) urlVariables(p *Project, s Service) []string {
 		for _, m := range p.Search(passedToDriver) {
 			names = append(names, m.Groups[1])
 		}
+
+		names = append(names, p.variablesStoredForMongo()...)
 
 		if !p.EarlierModel && len(p.Search(mongoTemplate)) > 0 {
 			names = append(names, "DATABASE")
@@ -62,6 +67,29 @@ func (d *Description) urlVariables(p *Project, s Service) []string {
 
 	return append(names,
 		slices.DeleteFunc(unusual, func(name string) bool { return isForTests(name) || !p.mentionsName(name) })...)
+}
+
+// storedVariable matches a variable that JavaScript stores under a name of its own. Its groups are both names.
+var storedVariable = regexp.MustCompile(`\b(?:const|let|var) +(\w+)(?: *: *[\w |]+)? *= *process\.env\.([A-Z_]+)\b`)
+
+// variablesStoredForMongo returns the variables that the code stores, and then passes to the MongoDB driver.
+func (p *Project) variablesStoredForMongo() (names []string) {
+	if p.EarlierModel {
+		return nil
+	}
+
+	for _, m := range p.Search(storedVariable) {
+		code := p.Code(m.At.File)
+		if !strings.Contains(code, "ongo") || isForTests(m.Groups[2]) {
+			continue
+		}
+
+		if regexp.MustCompile(mongoCall + m.Groups[1] + `\b`).MatchString(code) {
+			names = append(names, m.Groups[2])
+		}
+	}
+
+	return names
 }
 
 // suggestedMongoVariables returns the usual variables of SQL databases to which the sample of .env gives a URL of

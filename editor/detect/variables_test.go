@@ -39,6 +39,8 @@ func TestVariablesOfAService(t *testing.T) {
 		},
 		{MongoDB, ".env.example", "STORE=mongodb+srv://a\nTEST_STORE=mongodb://b", "MONGODB_URI STORE"},
 		{MongoDB, "a.js", `const url = process.env.ATLAS_URI ?? process.env.DB_URL`, "ATLAS_URI DB_URL MONGODB_URI"},
+		{MongoDB, "a.js", `process.env.MONGO_LOCAL_URI; Error("MONGODB_URI is not set")`, "MONGODB_URI MONGO_LOCAL_URI"},
+		{MongoDB, "a.ts", "const url: string = process.env.STORE\nmongoose.connect(url)", "MONGODB_URI STORE"},
 		{PostgreSQL, "a.js", `new Pool({connectionString: process.env.NEON, max: 5})`, "DATABASE_URL NEON"},
 		{PostgreSQL, "a.py", `create_engine(os.getenv("STORE"))`, "DATABASE_URL STORE"},
 		{PostgreSQL, "a.go", `sql.Open("pgx", os.Getenv("STORE"))`, "DATABASE_URL STORE"},
