@@ -22,10 +22,10 @@ var Language = detect.Language{
 	Matches:   mayBePython,
 }
 
-// mayBePython reports false for a Node project that has a list of requirements, but no Python code.
+// mayBePython reports false for a project in another language that has a list of requirements, but no Python code.
 func mayBePython(p *detect.Project) bool {
 	isPython := func(name string) bool { return strings.HasSuffix(name, ".py") }
-	return p.EarlierModel || !p.Has("package.json") || slices.ContainsFunc(p.Files, isPython)
+	return p.EarlierModel || p.First("package.json", "go.mod", "pom.xml") == "" || slices.ContainsFunc(p.Files, isPython)
 }
 
 // Scripts is Python for projects that only have source files.
