@@ -168,10 +168,10 @@ func (r Repository) programFolders() (dirs []string) {
 // pythonServer matches the code that creates a web application in Python.
 var pythonServer = regexp.MustCompile(`= *(Flask|FastAPI)\(|\bexecute_from_command_line\b`)
 
-// hasServerWithoutManifest reports whether a folder with a usual name has a server in Python that lists no libraries,
-// and does not belong to a Python program above it.
+// hasServerWithoutManifest reports whether a folder with a usual name, or with Django's manage.py, has a server in
+// Python that lists no libraries, and does not belong to a Python program above it.
 func (r Repository) hasServerWithoutManifest(dir string) bool {
-	if dir == "." || !IsUsualName(path.Base(dir)) {
+	if dir == "." || (!IsUsualName(path.Base(dir)) && !r.has(dir+"/manage.py")) {
 		return false
 	}
 

@@ -279,6 +279,25 @@ func TestLayouts(t *testing.T) {
 			want:  []string{"backend: server in backend", "client: front end in client"},
 		},
 		{
+			name:  "another language at the top",
+			files: []files{in("client", vite), {"Shop.csproj": `<Project Sdk="Microsoft.NET.Sdk.Web">`}},
+			want: []string{
+				"client: front end in client",
+				"Shop.csproj: not started: its language is not recognised; " +
+					"write a Dockerfile in this folder, and run roboconf init again",
+			},
+		},
+		{
+			name: "Django without a manifest",
+			files: []files{in("client", vite), {
+				"code/shop/manage.py": "import django\nos.environ.setdefault('DJANGO_SETTINGS_MODULE', 'shop.settings')\n" +
+					"execute_from_command_line(sys.argv)",
+				"code/shop/shop/settings.py": "WSGI_APPLICATION = 'shop.wsgi.application'",
+				"code/shop/shop/wsgi.py":     "application = get_wsgi_application()",
+			}},
+			want: []string{"shop: server in code/shop", "client: front end in client"},
+		},
+		{
 			name:  "submodules",
 			files: []files{in("api", express), {".gitmodules": "[submodule]\n\tpath = api\n[submodule]\n\tpath = client\n"}},
 			want: []string{

@@ -61,7 +61,7 @@ func (r Repository) nxFolders() (dirs []string) {
 }
 
 // serverCode matches a source file in a folder at the top that is named like a server. Its group is that folder.
-var serverCode = regexp.MustCompile(`^((?i:back-?end|server|api))/.*\.(go|java|kt|py|rb|php|cs|[cm]?[jt]s)$`)
+var serverCode = regexp.MustCompile(`^((?i:back(?:-?end)?|server|api))/.*\.(go|java|kt|py|rb|php|cs|[cm]?[jt]s)$`)
 
 // serversWithoutManifest returns the folders that seem to have the code of a server, but that no candidate covers.
 func (r Repository) serversWithoutManifest(candidates []candidate) (dirs []string) {
@@ -90,6 +90,9 @@ func (r Repository) serversWithoutManifest(candidates []candidate) (dirs []strin
 	return dirs
 }
 
+const unknownLanguage i18n.Text = "not started: its language is not recognised; " +
+	"write a Dockerfile in this folder, and run roboconf init again"
+
 // unbuiltFindings returns a finding for each folder that seems to have a part, but cannot be a candidate.
 func (r Repository) unbuiltFindings(candidates []candidate) (findings []detect.Finding) {
 	add := func(dir string, text i18n.Text) {
@@ -101,9 +104,13 @@ func (r Repository) unbuiltFindings(candidates []candidate) (findings []detect.F
 			return c.folder == dir || (c.folder != "." && c.leftOut != reasonNoProgram && isBelow(dir, c.folder))
 		})
 		if !isInCandidate && r.Dockerfile == "" && !slices.Contains(r.Added, dir) {
-			add(dir, i18n.Textf("not started: its language is not recognised; "+
-				"write a Dockerfile in this folder, and run roboconf init again"))
+			add(dir, unknownLanguage)
 		}
+	}
+
+	isAtRoot := func(name string) bool { return path.Dir(name) == "." && r.isOtherManifest(name) }
+	if at := slices.IndexFunc(r.Files, isAtRoot); at >= 0 && r.Dockerfile == "" && r.manifestIn(".") == "" {
+		findings = append(findings, detect.Finding{At: detect.Place{File: r.Files[at]}, Urgent: true, Text: unknownLanguage})
 	}
 
 	for _, dir := range r.serversWithoutManifest(candidates) {
