@@ -47,7 +47,8 @@ func (p *Project) isRunByHand(at Place, startup string) bool {
 		return false
 	}
 
-	if scriptName.MatchString(module) && !p.isNamedOutsideOf(at.File, module) {
+	isScript := scriptName.MatchString(module) || manualProgram.MatchString(at.File)
+	if isScript && !p.isNamedOutsideOf(at.File, module) {
 		return true
 	}
 

@@ -94,13 +94,15 @@ var (
 // findSchema returns the SQL that users would load by hand, or "" if there is none. See Need for the results.
 func (p *Project) findSchema(d *Description, s Service) (schema string, isShared bool) {
 	suffixes := append([]string{".java", ".kt", ".php", ".properties", ".json", "application.yml"}, sourceSuffixes...)
-	if matches := p.Search(makesTables, suffixes...); len(matches) > 0 {
-		if script := p.findTableScript(d, matches); script.File != "" {
-			p.warnOfTableScript(script)
-		} else {
-			p.noteDocumentedSQL(s)
-		}
+	matches := p.Search(makesTables, suffixes...)
+	script := p.findTableScript(d, matches)
 
+	switch {
+	case len(matches) > 0 && script.File == "":
+		p.noteDocumentedSQL(s)
+		return "", false
+	case len(matches) > 0 && p.EarlierModel:
+		p.warnOfTableScript(script)
 		return "", false
 	}
 
@@ -110,6 +112,11 @@ func (p *Project) findSchema(d *Description, s Service) (schema string, isShared
 
 	if shared := p.findSharedSQL(s); shared != "" {
 		return shared, true
+	}
+
+	if script.File != "" {
+		p.warnOfTableScript(script)
+		return "", false
 	}
 
 	readme := p.First(readmeNames...)

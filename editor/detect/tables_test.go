@@ -15,6 +15,7 @@ func TestSchemaFile(t *testing.T) {
 		{[]string{"a.sql", "create table a (id int auto_increment);"}, ""},
 		{[]string{"a.sql", table, "main.js", `run(read("a.sql"))`}, ""},
 		{[]string{"a.sql", table, "main.js", `sequelize.sync()`}, ""},
+		{[]string{"a.sql", table, "scripts/upgrade.js", `run("CREATE TABLE IF NOT EXISTS a (id int)")`}, "a.sql"},
 		{[]string{"a.sql", table, "Procfile", "release: make tables"}, ""},
 	} {
 		d := &Description{Needs: []Need{{Service: PostgreSQL}}}
