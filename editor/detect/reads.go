@@ -178,7 +178,9 @@ func readsIn(file, text string) (reads []Variable) {
 
 		for _, at := range f.pattern.FindAllStringSubmatchIndex(text, maxReadsPerFile) {
 			rest := text[max(at[4], 0):max(at[5], 0)]
-			add(text[at[2]:at[3]], at[2], f.required != nil && f.required.MatchString(rest), f.inlined)
+			name := text[at[2]:at[3]]
+			isGuarded := strings.Contains(text[:at[0]], "if (process.env."+name+")")
+			add(name, at[2], f.required != nil && f.required.MatchString(rest) && !isGuarded, f.inlined)
 		}
 	}
 

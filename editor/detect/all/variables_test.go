@@ -77,6 +77,7 @@ func TestWaysToReadAVariable(t *testing.T) {
 	}{
 		{nodeServer, "a.js", "sign(process.env.NAME)", false},
 		{nodeServer, "a.js", "process.env.NAME.split(',')", true},
+		{nodeServer, "a.js", "if (process.env.NAME) {\n  process.env.NAME.split(',')\n}", false},
 		{nodeServer, "a.js", `process.env["NAME"]`, false},
 		{nodeServer, "a.js", "query(`SELECT * FROM ${process.env.NAME}`)", true},
 		{nodeServer, "a.js", "log(`a mail from ${process.env.NAME}`)", false},
