@@ -99,7 +99,11 @@ func (p *Project) findData(d *Description) {
 
 	if p.codeContains("upload") {
 		for _, m := range p.Search(uploadFolder) {
-			if dir := joinQuotedParts(m.Groups[1]); !p.dirHasCode(dir) && !notADiskFolder.MatchString(p.LineAt(m.At)) {
+			if notADiskFolder.MatchString(p.LineAt(m.At)) {
+				continue
+			}
+
+			if dir := p.joinQuotedParts(m.At, m.Groups[1]); !p.dirHasCode(dir) {
 				add(m.At, dir+"/")
 			}
 		}
@@ -133,7 +137,7 @@ func (p *Project) databasePath(m Match) string {
 
 	joined := regexp.MustCompile(`(?:join|Join|resolve)\(.*?(` + leadingPathParts + `["']` + regexp.QuoteMeta(name) + `["'])`)
 	if found := joined.FindStringSubmatch(p.LineAt(m.At)); found != nil {
-		return joinQuotedParts(found[1])
+		return p.joinQuotedParts(m.At, found[1])
 	}
 
 	return name
@@ -173,9 +177,26 @@ var (
 	partSeparator = regexp.MustCompile(`["']\s*[,/]\s*["']`)
 )
 
-// joinQuotedParts joins a list of quoted parts into one path.
-func joinQuotedParts(quoted string) string {
-	return path.Clean(strings.Trim(partSeparator.ReplaceAllString(quoted, "/"), `"'`))
+// variableBeforeDefault matches the name in a call such as getenv("UPLOAD_DIR", "uploads").
+var variableBeforeDefault = regexp.MustCompile(`^["'][A-Z][A-Z0-9_]+["']\s*,\s*`)
+
+// joinQuotedParts joins a list of quoted parts into one path. The list may begin with the variable of which it is the
+// default. An earlier model has taken that for a folder, and keeps its volumes.
+func (p *Project) joinQuotedParts(at Place, quoted string) string {
+	join := func(parts string) string {
+		return path.Clean(strings.Trim(partSeparator.ReplaceAllString(parts, "/"), `"'`))
+	}
+
+	name := join(variableBeforeDefault.ReplaceAllString(quoted, ""))
+	if !p.EarlierModel || name == join(quoted) {
+		return name
+	}
+
+	if !slices.Contains(p.Keep, name) {
+		p.Warn(at, "no volume keeps %s; to add one, run: roboconf init --keep %s", name, name)
+	}
+
+	return join(quoted)
 }
 
 // findWrittenFile returns the first JSON, CSV or pickle file that a source file writes, named directly or by a
@@ -199,7 +220,8 @@ func (p *Project) findWrittenFile(source string) (Place, string) {
 		}
 
 		if name := dataFile.FindString(argument); name != "" && !strings.Contains(name, "package") {
-			return lineAtOffset(source, text, offset), joinQuotedParts(name)
+			at := lineAtOffset(source, text, offset)
+			return at, p.joinQuotedParts(at, name)
 		}
 	}
 

@@ -1,6 +1,7 @@
 package all_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/roboconf/workbench/editor/detect"
@@ -78,5 +79,22 @@ func TestTheAdapterOfAFrameworkNeedsItsDatabase(t *testing.T) {
 
 	if needs := describeBuild(t, detect.Choices{EarlierModel: true}, nodeServer, files).Needs; len(needs) > 0 {
 		t.Errorf("an earlier model needs %v", needs)
+	}
+}
+
+func TestDataWhosePathIsTheDefaultOfAVariable(t *testing.T) {
+	files := texts{"store.py": `folder = os.getenv("UPLOAD_DIR", "uploads")
+FILE = os.getenv("STORE_FILE", "books.json")
+open(FILE, "w")`}
+
+	b := describeBuild(t, detect.Choices{}, pythonServer, files)
+	if want := []string{"uploads/", "books.json"}; !slices.Equal(b.Data, want) {
+		t.Errorf("the volumes keep %q, want %q", b.Data, want)
+	}
+
+	b = describeBuild(t, detect.Choices{EarlierModel: true}, pythonServer, files)
+	expectParts(t, b.findings, "roboconf init --keep uploads")
+	if !slices.Contains(b.Data, "UPLOAD_DIR/uploads/") {
+		t.Errorf("an earlier model has lost its volume: %q", b.Data)
 	}
 }
