@@ -70,6 +70,12 @@ func (s *Status) SetEndpoint() {
 		}
 	}
 
+	for _, i := range s.Instances { // such as shop-frontend
+		if url := MainEndpoint(i.Endpoints); strings.Contains(i.Path, "frontend") && isURL(url) {
+			all = append(all, url)
+		}
+	}
+
 	for _, i := range s.Instances {
 		all = append(all, i.Endpoints...)
 	}
