@@ -90,6 +90,15 @@ func TestMigrationsOfAComposeFileThatGetNoJob(t *testing.T) {
 	}
 }
 
+func TestSetupStepOfTheReadmeIsOnlyAFinding(t *testing.T) {
+	p := initProject(t, composeWithAlembic(files{"README.md": "docker-compose exec api flask init-db\n"}), InitOptions{})
+	p.wantIn(p.report(InitOptions{Reset: true}), "run once: roboconf exec api -- flask init-db")
+
+	if p.snapshot()[migrationRecipe] != "" {
+		t.Error("a job was added")
+	}
+}
+
 func TestSQLFilesThatAComposeFileDoesNotApply(t *testing.T) {
 	const finding = "api/migrations: api: nothing seems to apply these migrations"
 

@@ -21,7 +21,10 @@ func (c *conversion) addManualMigrations() {
 		return
 	}
 
-	steps := c.source.Built(".").Project.DocumentedMigrations()
+	root := c.source.Built(".").Project
+	c.noteSetupSteps(root.DocumentedSetups())
+
+	steps := root.DocumentedMigrations()
 	for dir, names := range c.servicesByFolder() { // any order: each has its own services, and notes are sorted
 		p := c.source.Built(dir)
 		migration := detect.FindMigration(c.source.Languages, p.Project, c.startupLines(names))
@@ -40,6 +43,16 @@ func (c *conversion) addManualMigrations() {
 			c.noteAt(Position{File: p.Part.Path(migration.SQLDir)}, names[0], ToDo, "",
 				"nothing seems to apply these migrations; if tables are missing, add a service that applies them to the "+
 					"Compose file, such as the image migrate/migrate")
+		}
+	}
+}
+
+// noteSetupSteps adds a note for each step that creates tables. No job runs such a step, because it may delete data.
+func (c *conversion) noteSetupSteps(steps []detect.ManualStep) {
+	for _, step := range steps {
+		if _, exists := c.project.Services[step.Service]; exists {
+			c.noteAt(Position(step.At), step.Service, ToDo, "", "nothing runs this step, because it may delete data; "+
+				"if tables are missing, run once: roboconf exec %s -- %s", step.Service, strings.Join(step.Command, " "))
 		}
 	}
 }

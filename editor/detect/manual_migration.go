@@ -74,14 +74,21 @@ var (
 		`manage\.py migrate( --no-?input)?|prisma migrate deploy|artisan migrate( --force)?|drizzle-kit migrate|` +
 		`(rails|rake|sequelize|sequelize-cli) db:migrate|knex migrate:latest|` +
 		`(npm run|yarn( run)?|pnpm( run)?) (db:migrate|migration:run|migrate:(up|latest|deploy)))$`)
+	// setupCommand matches the commands that create the tables of a new database. Many of them first drop these tables.
+	setupCommand = regexp.MustCompile(`(?i)\b((init|setup|create|recreate)[_:-]?(db|database|tables)|db[_:-](init|setup|create))\b`)
 )
 
 // DocumentedMigrations returns the steps of the project's README that apply migrations, the first for each service.
-func (p *Project) DocumentedMigrations() (steps []ManualStep) {
+func (p *Project) DocumentedMigrations() []ManualStep { return p.documentedSteps(applyCommand) }
+
+// DocumentedSetups is like DocumentedMigrations, for the steps that must only run once.
+func (p *Project) DocumentedSetups() []ManualStep { return p.documentedSteps(setupCommand) }
+
+func (p *Project) documentedSteps(command *regexp.Regexp) (steps []ManualStep) {
 	file := p.First(readmeNames...)
 	for n, line := range strings.Split(p.Code(file), "\n") {
 		m := composeStep.FindStringSubmatch(line)
-		if m == nil || !applyCommand.MatchString(m[3]) {
+		if m == nil || !command.MatchString(m[3]) {
 			continue
 		}
 
