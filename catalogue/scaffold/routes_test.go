@@ -122,6 +122,16 @@ func TestComposeProjectWithItsOwnProxyStaysAsItIs(t *testing.T) {
 	}
 }
 
+func TestAServerThatOnlyAllowsPagesFromLocalhost(t *testing.T) {
+	const finding = ".env.example:1: frontend: the server may refuse pages from 127.0.0.1; if it does, open http://localhost:3000"
+
+	p := initProject(t, composeWithPages("", files{".env.example": "CORS_ORIGIN=http://localhost:3000\n"}), InitOptions{})
+	p.wantInReport(InitOptions{}, finding)
+
+	p.write(files{".env.example": "CORS_ORIGIN=http://localhost:3000,http://127.0.0.1:3000\n"})
+	p.wantNotIn(p.report(InitOptions{}), finding)
+}
+
 func TestADevelopmentServerGetsTheAddressFromTheReadme(t *testing.T) {
 	const recipe = "roboconf/graph/Frontend/recipe.properties"
 	project := func(more files) files {

@@ -2,6 +2,7 @@ package compose
 
 import (
 	"cmp"
+	"fmt"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -29,6 +30,7 @@ func (c *conversion) routeServices() bool {
 
 		servers, first := calledServers(frontEnd, parts)
 		if servers == nil {
+			c.noteAllowedOrigin(frontEnd)
 			continue
 		}
 
@@ -45,6 +47,19 @@ func (c *conversion) routeServices() bool {
 	}
 
 	return false
+}
+
+// noteAllowedOrigin adds a note if the project allows the pages of a front end at localhost, but not at 127.0.0.1, which
+// is the address that up prints.
+func (c *conversion) noteAllowedOrigin(frontEnd *routes.Part) {
+	project := c.source.Built(".").Project
+	allowed := project.Search(regexp.MustCompile(fmt.Sprintf(`(?i:origin|cors).*http://localhost:%d\b`, frontEnd.Published)))
+	if len(allowed) == 0 || strings.Contains(project.Code(allowed[0].At.File), fmt.Sprintf("127.0.0.1:%d", frontEnd.Published)) {
+		return
+	}
+
+	c.noteAt(Position(allowed[0].At), frontEnd.Service, Changed, "",
+		"the server may refuse pages from 127.0.0.1; if it does, open http://localhost:%d", frontEnd.Published)
 }
 
 // publishedServers returns the servers that the Compose files build and publish. It works before the services are named.
