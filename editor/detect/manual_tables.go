@@ -96,13 +96,15 @@ func (p *Project) isNamedOutsideOf(file, name string) bool {
 	return slices.ContainsFunc(found, func(m Match) bool { return m.At.File != file })
 }
 
-// scriptCommand returns the command that runs a file, or "" if the file needs a build.
+// scriptCommand returns the command that runs a file, or "" if the file is no script.
 func scriptCommand(file string) string {
 	switch path.Ext(file) {
 	case ".py":
 		return Line("python -m %s", strings.ReplaceAll(strings.TrimSuffix(file, ".py"), "/", "."))
 	case ".js", ".mjs", ".cjs":
 		return Line("node %s", file)
+	case ".ts":
+		return Line("npx tsx %s", file)
 	}
 
 	return ""
