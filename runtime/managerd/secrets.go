@@ -112,7 +112,7 @@ func (s *secretServer) valueFor(app App, machine string, id message.SecretID) (s
 	switch cfg := &s.m.cfg; {
 	case ref.Generated() && cfg.GeneratedSecret != nil:
 		ref.Path = permanentPath(owner, ref.Path)
-		return cfg.GeneratedSecret(id.App, ref, balancedReplicas(owner, ref.Path)...)
+		return cfg.GeneratedSecret(id.App, ref, replicasOf(owner, ref.Path)...)
 	case !ref.Generated() && cfg.InstanceSecret != nil:
 		return cfg.InstanceSecret(id.App, uses)
 	}
@@ -132,17 +132,24 @@ func permanentPath(app App, path string) string {
 	return path
 }
 
-// balancedReplicas returns the permanent instances among which a load balancer spreads the requests for an instance.
-// Each of them must accept the sessions and tokens that the others have signed.
-func balancedReplicas(app App, path string) (replicas []string) {
+// replicasOf returns the permanent instances that may get the requests for an instance: those of the same image, or
+// those behind the same load balancer. Each of them must accept the sessions and tokens that the others have signed.
+func replicasOf(app App, path string) (replicas []string) {
 	own := model.Find(app.Instances, path)
-	facet := app.Graph.Facet(agent.BackendPrefix)
-	if own == nil || facet == nil || !app.Graph.HasFacet(app.Graph.Component(own.Component), facet) {
+	if own == nil {
+		return nil
+	}
+
+	g := app.Graph
+	facet := g.Facet(agent.BackendPrefix)
+	isBalanced := facet != nil && g.HasFacet(g.Component(own.Component), facet)
+	if !isBalanced && !g.Policy(own.Component).Image {
 		return nil
 	}
 
 	for other, i := range model.Walk(app.Instances) {
-		if i.Component == own.Component && permanentPath(app, other) == other {
+		isAlike := i.Component == own.Component && slices.Equal(model.Consumers(g, i), model.Consumers(g, own))
+		if isAlike && permanentPath(app, other) == other {
 			replicas = append(replicas, other)
 		}
 	}
