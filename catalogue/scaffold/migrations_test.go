@@ -90,6 +90,16 @@ func TestMigrationsOfAComposeFileThatGetNoJob(t *testing.T) {
 	}
 }
 
+func TestMigrationThatTheReadmeRunsWithoutComposeBecomesAJob(t *testing.T) {
+	content := composeWithAlembic(files{"README.md": "    cd api\n    alembic upgrade head\n"})
+	initProject(t, content, InitOptions{}).wantText(migrationRecipe, "alembic", "upgrade")
+
+	content["compose.yaml"] = strings.Replace(content["compose.yaml"], "postgres:17", "redis:7", 1)
+	if initProject(t, content, InitOptions{}).snapshot()[migrationRecipe] != "" {
+		t.Error("a job migrates a database that is not in the Compose file")
+	}
+}
+
 func TestSetupStepOfTheReadmeIsOnlyAFinding(t *testing.T) {
 	p := initProject(t, composeWithAlembic(files{"README.md": "docker-compose exec api flask init-db\n"}), InitOptions{})
 	p.wantIn(p.report(InitOptions{Reset: true}), "run once: roboconf exec api -- flask init-db")

@@ -29,12 +29,15 @@ func (c *conversion) addManualMigrations() {
 		p := c.source.Built(dir)
 		migration := detect.FindMigration(c.source.Languages, p.Project, c.startupLines(names))
 		at := slices.IndexFunc(steps, func(s detect.ManualStep) bool { return slices.Contains(names, s.Service) })
+		inReadme := root.FindInReadme(migration.Command)
 
 		switch {
 		case migration.RunsAtStart:
 			// Nothing is left to the user.
 		case at >= 0:
 			c.addMigrationJob(steps[at], names)
+		case inReadme.File != "" && c.hasSQLServer():
+			c.addMigrationJob(detect.ManualStep{Service: names[0], Command: strings.Fields(migration.Command), At: inReadme}, names)
 		case migration.Command != "":
 			c.noteAt(Position(p.Part.Locate(migration.At)), names[0], ToDo, "",
 				"nothing seems to apply the migrations; if tables are missing, run: roboconf exec %s -- %s",
@@ -55,6 +58,13 @@ func (c *conversion) noteSetupSteps(steps []detect.ManualStep) {
 				"if tables are missing, run once: roboconf exec %s -- %s", step.Service, strings.Join(step.Command, " "))
 		}
 	}
+}
+
+// hasSQLServer reports whether the Compose files run a database, so that a migration is not meant for one elsewhere.
+func (c *conversion) hasSQLServer() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(c.project.Services)), func(s types.ServiceConfig) bool {
+		return c.providedService(s).IsSQL() && len(s.Profiles) == 0
+	})
 }
 
 // hasMigrationService reports whether the Compose files run the image of a migration tool.

@@ -81,6 +81,24 @@ var (
 // DocumentedMigrations returns the steps of the project's README that apply migrations, the first for each service.
 func (p *Project) DocumentedMigrations() []ManualStep { return p.documentedSteps(applyCommand) }
 
+// FindInReadme returns the first line of the project's README that runs a command outside of containers. It returns no
+// place if there is none, if the command needs a shell, or if it does more than to apply migrations.
+func (p *Project) FindInReadme(command string) Place {
+	if !applyCommand.MatchString(command) || strings.ContainsAny(command, `='"`) {
+		return Place{}
+	}
+
+	file := p.First(readmeNames...)
+	documented := strings.TrimSuffix(command, " --noinput")
+	for n, line := range strings.Split(p.Code(file), "\n") {
+		if strings.HasSuffix(strings.TrimRight(line, " \r`"), documented) && !strings.Contains(line, "docker") {
+			return Place{File: file, Line: n + 1}
+		}
+	}
+
+	return Place{}
+}
+
 // DocumentedSetups is like DocumentedMigrations, for the steps that must only run once.
 func (p *Project) DocumentedSetups() []ManualStep { return p.documentedSteps(setupCommand) }
 
