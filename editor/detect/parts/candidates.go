@@ -196,7 +196,7 @@ func (r Repository) hasGoWithoutModule(dir string) bool {
 
 func (r Repository) newCandidate(dir string) candidate {
 	c := candidate{dir: dir, folder: dir, dockerfile: r.dockerfileIn(dir)}
-	if sideFolder.MatchString(dir) {
+	if sideFolder.MatchString(dir) && !r.hasSpringDefaultName(dir) {
 		c.leftOut = reasonSide
 	}
 
@@ -213,6 +213,15 @@ func (r Repository) newCandidate(dir string) candidate {
 	}
 
 	return c
+}
+
+// hasSpringDefaultName reports whether a folder is only named demo because Spring Initializr proposes that name.
+func (r Repository) hasSpringDefaultName(dir string) bool {
+	if path.Base(dir) != "demo" || sideFolder.MatchString(path.Dir(dir)) || r.has("pom.xml") {
+		return false
+	}
+
+	return strings.Contains(r.text(r.manifestIn(dir)), "org.springframework.boot")
 }
 
 // memberCandidate returns the candidate for a member of the workspace in dir.

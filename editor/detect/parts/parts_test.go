@@ -298,6 +298,14 @@ func TestLayouts(t *testing.T) {
 			want: []string{"shop: server in code/shop", "client: front end in client"},
 		},
 		{
+			name: "the default name of Spring Initializr",
+			files: []files{in("client", vite), in("backend/demo", files{
+				"pom.xml":  "<project><parent><groupId>org.springframework.boot</groupId></parent></project>",
+				"Procfile": "web: java -jar target/demo.jar",
+			})},
+			want: []string{"demo: server in backend/demo", "client: front end in client"},
+		},
+		{
 			name:  "submodules",
 			files: []files{in("api", express), {".gitmodules": "[submodule]\n\tpath = api\n[submodule]\n\tpath = client\n"}},
 			want: []string{
