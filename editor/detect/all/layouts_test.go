@@ -98,3 +98,12 @@ open(FILE, "w")`}
 		t.Errorf("an earlier model has lost its volume: %q", b.Data)
 	}
 }
+
+func TestAServerThatNodemonRunsThroughACompiler(t *testing.T) {
+	b := describeBuild(t, detect.Choices{}, nodeServer, texts{
+		"package.json": `{"scripts": {"dev": "nodemon server.js"}, "devDependencies": {"nodemon": "3", "sucrase": "3"}}`,
+		"nodemon.json": `{"execMap": {"js": "node -r sucrase/register"}}`,
+	})
+
+	expectParts(t, b.dockerfile, `CMD ["node", "-r", "sucrase/register", "server.js"]`, "!--omit", "!prune")
+}

@@ -258,6 +258,9 @@ func (c command) runsInParallel() bool {
 	return slices.Contains([]string{"concurrently", "run-p", "npm-run-all"}, c.words[0])
 }
 
+// nodemonLoader matches the setting with which nodemon runs JavaScript through a compiler. Its group is the command.
+var nodemonLoader = regexp.MustCompile(`"execMap"\s*:\s*\{\s*"js"\s*:\s*"(node (?:-r|--require) [\w@/-]+|sucrase-node|babel-node)"`)
+
 // withoutNodemon returns a command that directly runs the file that a script passes to nodemon. It returns "" for any
 // other script.
 func (p *project) withoutNodemon(script string) string {
@@ -269,6 +272,10 @@ func (p *project) withoutNodemon(script string) string {
 	}
 
 	isTypeScript := path.Ext(file) == ".ts" || p.Has(p.entry.path(file+".ts"))
+	if loader := firstGroup(nodemonLoader, settings); loader != "" && !isTypeScript && !p.EarlierModel {
+		return inFolder(p.entry, p.programCommand(loader+detect.Line(" %s", file)))
+	}
+
 	if isTypeScript || strings.Contains(settings, `"exec`) {
 		return ""
 	}
