@@ -107,3 +107,10 @@ func TestAServerThatNodemonRunsThroughACompiler(t *testing.T) {
 
 	expectParts(t, b.dockerfile, `CMD ["node", "-r", "sucrase/register", "server.js"]`, "!--omit", "!prune")
 }
+
+func TestPinsWhoseDependenciesNeedAnOlderPython(t *testing.T) {
+	for pin, want := range (texts{"langchain==0.0.350": "python:3.12", "celery==5.2.7": "python:3.11"}) {
+		b := describeBuild(t, detect.Choices{}, pythonServer, texts{"requirements.txt": "fastapi\n" + pin + "\n"})
+		expectParts(t, b.dockerfile, want)
+	}
+}

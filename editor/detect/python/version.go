@@ -157,6 +157,7 @@ var firstReleases = map[string]string{
 	"aiohttp":            "0 3.7 3.8 3.8.3 3.9 3.10.5",
 	"asyncpg":            "0 0.21 0.24 0.27 0.29 0.30",
 	"backports-zoneinfo": "0 9 9 9 9 9",
+	"celery":             "0 0 0 0 5.3 5.3",
 	"cffi":               "1.13 1.14.3 1.15 1.15.1 1.16 1.17",
 	"django":             "0 2.2 2.2 2.2 3.2 4.1",
 	"flask":              "0 0 1.0 1.0 2.0 2.0",
@@ -166,6 +167,7 @@ var firstReleases = map[string]string{
 	"grpcio":             "0 1.33 1.41 1.49.1 1.59 1.66.2",
 	"httptools":          "0 0.1.2 0.3 0.5 0.6.1 0.6.2",
 	"jinja2":             "0 0 2.11 2.11 2.11 2.11",
+	"langchain":          "0 0 0 0 0 0.3.9", // earlier releases require NumPy 1
 	"lxml":               "4.4.1 4.6 4.6.4 4.9.2 4.9.3 5.3",
 	"markupsafe":         "0 1.1.1 1.1.1 1.1.1 2.0 2.0",
 	"matplotlib":         "3.1.2 3.3.3 3.5 3.6 3.7.3 3.9.2",
