@@ -70,8 +70,10 @@ func (s *Status) SetEndpoint() {
 		}
 	}
 
-	for _, i := range s.Instances { // such as shop-frontend
-		if url := MainEndpoint(i.Endpoints); strings.Contains(i.Path, "frontend") && isURL(url) {
+	hasAPI := slices.ContainsFunc(s.Instances, func(i Instance) bool { return i.Path == "/api" || i.Path == "/backend" })
+	for _, i := range s.Instances {
+		isFrontEnd := strings.Contains(i.Path, "frontend") || (hasAPI && i.Path == "/web")
+		if url := MainEndpoint(i.Endpoints); isFrontEnd && isURL(url) {
 			all = append(all, url)
 		}
 	}
