@@ -114,3 +114,21 @@ func TestPinsWhoseDependenciesNeedAnOlderPython(t *testing.T) {
 		expectParts(t, b.dockerfile, want)
 	}
 }
+
+func TestAlembicWithoutRevisionsGetsNoJob(t *testing.T) {
+	files := texts{
+		"requirements.txt": "fastapi\nsqlalchemy\nalembic\npsycopg2-binary\n",
+		"alembic.ini":      "script_location = alembic\n",
+		"alembic/env.py":   "",
+		"models.py":        "Base.metadata.create_all(engine)",
+	}
+
+	b := describeBuild(t, detect.Choices{}, pythonServer, files)
+	if b.Release != "" {
+		t.Errorf("the release is %q", b.Release)
+	}
+	expectParts(t, b.findings, "no job runs Alembic", "!no alembic.ini")
+
+	b = describeBuild(t, detect.Choices{}, pythonServer, files, texts{"alembic/versions/1.py": ""})
+	expectParts(t, b.Release, "alembic upgrade head")
+}

@@ -35,12 +35,12 @@ var tools = []detect.Tool{
 		Command: "FLASK_APP={application} flask db upgrade", Original: true,
 	},
 	{
-		Name: "Alembic", Libraries: "alembic", Files: "alembic.ini", If: "{application}",
+		Name: "Alembic", Libraries: "alembic", Files: "alembic.ini", If: "{application} {needsAlembic}",
 		Command: "alembic upgrade head", Original: true,
 	},
 	{
 		Name: "Alembic elsewhere", Libraries: "alembic", Files: "alembic.ini */alembic.ini */*/alembic.ini",
-		Command: "{alembic} upgrade head",
+		If: "{needsAlembic}", Command: "{alembic} upgrade head",
 	},
 	{
 		Name: "Aerich", Libraries: "aerich", Files: "pyproject.toml aerich.ini",
@@ -54,7 +54,7 @@ var tools = []detect.Tool{
 			"unless the program does, run it once yourself",
 	},
 	{
-		Name: "Alembic without settings", Libraries: "alembic", Files: "alembic/env.py",
+		Name: "Alembic without settings", Libraries: "alembic", Files: "alembic/env.py", If: "{needsAlembic}",
 		Obstacle: "no job applies these migrations, because the folder of the program has no alembic.ini; " +
 			"move that file there, and correct its script_location",
 	},
@@ -192,6 +192,10 @@ func (p *project) toolValue(placeholder string, m detect.Match) string {
 		return quoteAll(strings.TrimSuffix(path.Base(m.At.File), ".py"))
 	case "alembic":
 		return p.alembicCommand(m.At.File)
+	case "needsAlembic":
+		if !p.hasUnusedAlembic() {
+			return "true"
+		}
 	case "celery":
 		return p.celeryCommand()
 	case "celeryOptions":
@@ -256,6 +260,18 @@ func (p *project) withImportPath(t *detect.Tool, m detect.Match, command string)
 	}
 
 	return command
+}
+
+// hasUnusedAlembic reports whether Alembic has no revision, and the program creates its own tables. Nobody has then
+// run its env.py, which often fails. It adds a finding in that case.
+func (p *project) hasUnusedAlembic() bool {
+	isRevision := func(name string) bool { return strings.Contains(name, "versions/") && path.Ext(name) == ".py" }
+	if p.EarlierModel || slices.ContainsFunc(p.Files, isRevision) || len(p.Search(createsTables, ".py")) == 0 {
+		return false
+	}
+
+	p.Note(detect.Place{File: p.Manifest}, "no job runs Alembic until it has a revision")
+	return true
 }
 
 var scriptLocation = regexp.MustCompile(`(?m)^script_location\s*=\s*(\S+)`)
