@@ -19,6 +19,7 @@ import (
 func TestPartsAtOneAddress(t *testing.T) {
 	t.Parallel()
 	e2e.Git.Require(t)
+	e2e.Images("nginx:stable").Require(t)
 
 	p := newProject(t, "parts")
 	p.run("git", "init", "--quiet")
