@@ -35,13 +35,13 @@ func (j *job) chooseBases(ctx context.Context) error {
 			return err
 		}
 		missing[b.Image] = !available
-		lacksLanguageBase = lacksLanguageBase || (!available && len(b.Fallback) > 0)
+		lacksLanguageBase = lacksLanguageBase || (!available && providesLanguage(b))
 	}
 
 	replaced := map[int]string{}
 	for _, b := range bases {
 		// All stages of a language switch to their fallbacks together, because one stage runs what another has built.
-		if !missing[b.Image] && (!lacksLanguageBase || len(b.Fallback) == 0) {
+		if !missing[b.Image] && (!lacksLanguageBase || !providesLanguage(b)) {
 			j.notes = append(j.notes, fmt.Sprintf("%s is built on %s", j.label, b.Image))
 			continue
 		}
@@ -58,6 +58,12 @@ func (j *job) chooseBases(ctx context.Context) error {
 
 	j.Text = dockerfile.WithBases(j.Text, replaced)
 	return nil
+}
+
+// providesLanguage reports whether a base is there for a compiler or a runtime. Plain Debian is not, and neither is nginx,
+// which only serves the files that another stage has built.
+func providesLanguage(b dockerfile.Base) bool {
+	return slices.ContainsFunc(b.Fallback, func(name string) bool { return name != "nginx" })
 }
 
 // baseHasTriggers reports whether a base image has ONBUILD instructions, which may read any file of the context. It

@@ -131,6 +131,20 @@ func TestDebianReplacesTheBaseWhereNoRegistryAnswers(t *testing.T) {
 	same(t, "pulls of two builds", f.engine.pulls, []string{"python:3"})
 }
 
+func TestPagesKeepTheirNodeIfOnlyNginxIsMissing(t *testing.T) {
+	const pages = "# fallback: nodejs npm\nFROM node:24-slim AS b\n# fallback: nginx\nFROM nginx:stable\n"
+
+	f := newFixture(t, texts{"web": "build = ."}, texts{"Dockerfile": pages})
+	f.engine.pullErr = errors.New("no such host")
+	f.engine.images = texts{"node:24-slim": "1"}
+
+	same(t, "notes", f.lock().Notes, []string{
+		"web is built on Debian nginx in place of nginx:stable, because no registry answers",
+		"web is built on node:24-slim",
+	})
+	same(t, "the Dockerfile", f.engine.builds[0].Text, strings.ReplaceAll(pages, "nginx:stable", "fallback:nginx"))
+}
+
 func TestAVersionThatDoesNotExistHasNoFallback(t *testing.T) {
 	f := newFixture(t, texts{"web": "build = ."}, texts{"Dockerfile": twoStages})
 	f.engine.pullErr = errdefs.ErrNotFound
