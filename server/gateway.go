@@ -238,7 +238,7 @@ func withPorts(st api.Status, ports map[string]string) api.Status {
 	for n := range st.Instances {
 		i := &st.Instances[n]
 		i.Published = ports[i.Path]
-		i.Endpoints = append(i.Endpoints, api.PublishedEndpoints(i.Published)...)
+		i.AddPublished(i.Published)
 	}
 	st.SetEndpoint()
 	return st

@@ -20,4 +20,11 @@ func TestAProgramKnowsItsAddressFromTheFirstUp(t *testing.T) {
 	p.up()
 	p.expect(p.run("roboconf", "exec", "web", "--", "env"), fmt.Sprintf("SITE_URL=http://127.0.0.1:%d\n", p.port))
 	p.expect(p.up(), "up to date")
+
+	byName := fmt.Sprintf("http://localhost:%d", p.port)
+	p.write(webRecipe, p.read(webRecipe)+"web = 8000\nweb.host = localhost\n")
+	p.up()
+	p.expect(p.run("roboconf", "status", "--services"), byName)
+	p.expect(p.run("roboconf", "status", "--json"), `"endpoint": ?"`+byName+`/"`)
+	p.expect(p.run("roboconf", "exec", "web", "--", "env"), "SITE_URL="+byName+"\n")
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"net"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,6 +44,20 @@ func PublishedEndpoints(published string) (endpoints []string) {
 	}
 
 	return endpoints
+}
+
+// loopbackURL matches the start of a URL whose host is 127.0.0.1.
+var loopbackURL = regexp.MustCompile(`^(https?://)127\.0\.0\.1\b`)
+
+// AddPublished adds the endpoints for a value of Instance.Published.
+func (o *Outlook) AddPublished(published string) {
+	for _, endpoint := range PublishedEndpoints(published) {
+		if o.NeedsLocalhost {
+			endpoint = loopbackURL.ReplaceAllString(endpoint, "${1}localhost")
+		}
+
+		o.Endpoints = append(o.Endpoints, endpoint)
+	}
 }
 
 // MainEndpoint picks the address of an application from its endpoints: the first URL, or else the first endpoint.

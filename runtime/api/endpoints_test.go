@@ -14,6 +14,16 @@ func TestEndpoints(t *testing.T) {
 	}
 }
 
+func TestOnlyURLsOfTheLoopbackAddressGetTheNameLocalhost(t *testing.T) {
+	o := Outlook{NeedsLocalhost: true}
+	o.AddPublished("127.0.0.1:3000->80 127.0.0.1:80->80 127.0.0.1:3306->3306 127.0.0.10:8000->80")
+
+	want := []string{"http://localhost:3000/", "http://localhost/", "127.0.0.1:3306", "http://127.0.0.10:8000/"}
+	if !slices.Equal(o.Endpoints, want) {
+		t.Errorf("the endpoints are %q, want %q", o.Endpoints, want)
+	}
+}
+
 func TestTheAddressOfAnApplicationIsThatOfItsEntrance(t *testing.T) {
 	machine := func(path, published string) Instance {
 		i := Instance{Path: path}

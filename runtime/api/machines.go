@@ -19,7 +19,8 @@ type MachineFacts struct {
 	Outlook
 }
 
-// Outlook is what the manager of an environment has observed about a machine. It is empty while no manager is running.
+// Outlook is what the manager knows about how a machine is reached and what it is doing. It is empty while no manager is
+// running.
 type Outlook struct {
 	// PublicAddress is the address at which users reach a host or a machine of a cloud.
 	PublicAddress string `json:"publicAddress,omitempty"`
@@ -32,6 +33,8 @@ type Outlook struct {
 	Access i18n.Text `json:"access,omitempty"`
 	// KeepsVolume is set if the model gives the machine a cloud or cluster volume, which outlives the machine.
 	KeepsVolume bool `json:"keepsVolume,omitempty"`
+	// NeedsLocalhost is set in a lab whose application only works if the browser opens it at localhost, not at 127.0.0.1.
+	NeedsLocalhost bool `json:"needsLocalhost,omitempty"`
 }
 
 // Port is a port of a machine that can be reached from the manager's host.

@@ -26,8 +26,7 @@ func (s *Running) MachineFacts(ctx context.Context, statuses []manager.Status) m
 	for path, one := range facts {
 		for _, p := range one.Ports {
 			if !target.OnOneServer(s.Current().Target) { // Users cannot reach the loopback address of a server.
-				one.Endpoints = append(one.Endpoints,
-					api.PublishedEndpoints(fmt.Sprintf("%s->%d", p.Outer, p.Inner))...)
+				one.AddPublished(fmt.Sprintf("%s->%d", p.Outer, p.Inner))
 			}
 		}
 		facts[path] = one

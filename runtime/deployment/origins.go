@@ -51,7 +51,7 @@ func (p *planner) findSiteAddress(
 	}
 
 	port.Host = 0
-	address.withoutPorts = ingress.LocalOrigins(port)
+	address.withoutPorts = ingress.LocalOrigins(t, port)
 	if names == nil {
 		return address, nil, nil
 	}
@@ -64,7 +64,7 @@ func (p *planner) findSiteAddress(
 		return address, unknownOriginNotes(names), nil
 	}
 
-	address.origins = ingress.LocalOrigins(port)
+	address.origins = ingress.LocalOrigins(t, port)
 	return address, nil, nil
 }
 
@@ -93,6 +93,24 @@ func (p *planner) predictPort(
 	}
 
 	return 0, nil
+}
+
+// labOutlooks marks the machines of a lab whose recipes name localhost as the host that visitors use. All machines are
+// marked, because visitors may enter through a load balancer. It returns nil for any other lab.
+func (s *Running) labOutlooks(app api.App) map[string]api.Outlook {
+	t, exists := s.manager.Template(template.ID(app.Template))
+	if !exists || !ingress.NeedsLocalhost(t) {
+		return nil
+	}
+
+	all := map[string]api.Outlook{}
+	for _, st := range app.Statuses {
+		if st.Machine {
+			all[st.Path] = api.Outlook{NeedsLocalhost: true}
+		}
+	}
+
+	return all
 }
 
 // withoutOrigins returns the text of a target without the address of the application. The digest of a plan leaves it

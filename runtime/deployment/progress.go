@@ -36,12 +36,12 @@ func (s *Running) Waiting() (w api.Waiting) {
 	return w
 }
 
-// machineOutlooks returns what the manager has observed about the machines of an environment, by path. It queries the
-// platform only for clusters.
+// machineOutlooks returns what the manager has observed about the machines, by path. It queries the platform only for
+// clusters.
 func (s *Running) machineOutlooks(app managerd.App) map[string]api.Outlook {
 	f := s.Current()
 	if f.Environment == "" {
-		return nil
+		return s.labOutlooks(app)
 	}
 
 	all := map[string]api.Outlook{}

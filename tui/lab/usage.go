@@ -87,7 +87,7 @@ func (r *Run) withEndpoints(machines map[string]live.Machine) map[string]live.Ma
 	for path, m := range machines {
 		if r.status.Environment == "" && m.Endpoints == nil {
 			for _, p := range m.Ports {
-				m.Endpoints = append(m.Endpoints, api.PublishedEndpoints(fmt.Sprintf("%s->%d", p.Outer, p.Inner))...)
+				m.AddPublished(fmt.Sprintf("%s->%d", p.Outer, p.Inner))
 			}
 			machines[path] = m
 		}

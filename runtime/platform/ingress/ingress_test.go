@@ -129,7 +129,7 @@ func TestOnlyThoseWhoAskGetTheOrigins(t *testing.T) {
 	}
 
 	port.Host = 8003
-	with := WithOrigins(files, LocalOrigins(port), LocalOrigins(model.PublishedPort{}))
+	with := WithOrigins(files, LocalOrigins(files, port), LocalOrigins(files, model.PublishedPort{}))
 	for machine, want := range map[string]string{
 		"ShopVM":  "http://127.0.0.1:8003,http://localhost:8003",
 		"BlogVM":  "http://127.0.0.1,http://localhost",

@@ -30,11 +30,14 @@ func (s Settings) Origins(server string) (origins []string) {
 	return origins
 }
 
-// LocalOrigins returns the origins of a port on this host. It leaves the port out if its number is 0.
-func LocalOrigins(p model.PublishedPort) (origins []string) {
+// LocalOrigins returns the origins of a port on this host. The one that a lab prints is first. It leaves the port out if
+// its number is 0.
+func LocalOrigins(t *template.Template, p model.PublishedPort) (origins []string) {
 	hosts := []string{"127.0.0.1", "localhost"}
 	if p.Address.IsValid() && !p.Address.IsUnspecified() && p.Address.String() != hosts[0] {
 		hosts = []string{p.Address.String()}
+	} else if NeedsLocalhost(t) {
+		slices.Reverse(hosts)
 	}
 
 	for _, host := range hosts {
@@ -43,6 +46,17 @@ func LocalOrigins(p model.PublishedPort) (origins []string) {
 	}
 
 	return origins
+}
+
+// NeedsLocalhost reports whether a recipe names localhost as the host that visitors use.
+func NeedsLocalhost(t *template.Template) bool {
+	for _, spec := range t.Images {
+		if spec != nil && spec.Values[image.KeyWebHost] == "localhost" {
+			return true
+		}
+	}
+
+	return false
 }
 
 // Entrance returns the machine and the published port that get the visitors if there is no proxy. The path is "" if
