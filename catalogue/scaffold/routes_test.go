@@ -123,10 +123,11 @@ func TestComposeProjectWithItsOwnProxyStaysAsItIs(t *testing.T) {
 }
 
 func TestAServerThatOnlyAllowsPagesFromLocalhost(t *testing.T) {
-	const finding = ".env.example:1: frontend: the server may refuse pages from 127.0.0.1; if it does, open http://localhost:3000"
+	const finding = ".env.example:1: frontend: the server allows pages from http://localhost:3000, so up prints that address"
 
 	p := initProject(t, composeWithPages("", files{".env.example": "CORS_ORIGIN=http://localhost:3000\n"}), InitOptions{})
 	p.wantInReport(InitOptions{}, finding)
+	p.wantText("roboconf/graph/Frontend/recipe.properties", "web = 5173", "web.host = localhost")
 
 	p.write(files{".env.example": "CORS_ORIGIN=http://localhost:3000,http://127.0.0.1:3000\n"})
 	p.wantNotIn(p.report(InitOptions{}), finding)

@@ -165,6 +165,11 @@ func (c *conversion) publishPorts(s *service) {
 		s.setNonEmpty(image.KeyPorts, formatList(s.publishedPorts))
 	}
 
+	if s.needsLocalhost {
+		s.setKey(image.KeyWeb, strconv.Itoa(s.port))
+		s.setKey(image.KeyWebHost, "localhost")
+	}
+
 	if !c.source.EarlierModel && s.failsAtRoot() {
 		s.setKey(load.KeyReady, "tcp") // Spring opens its port only when it has started
 		c.note(s.Name, Changed, "", "it answers GET / with an error, so only its port is checked, and a release whose "+

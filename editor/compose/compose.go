@@ -402,6 +402,7 @@ type service struct {
 	isDisabled                      bool // none of its profiles is enabled
 	isJob                           bool // its program exits, and other services wait for its success
 	isBackend                       bool // a balancer publishes its port
+	needsLocalhost                  bool // its pages only work at localhost, not at 127.0.0.1
 	publishedPorts, volumes, mounts []string
 	// keys holds the keys of the service's recipe, and keyOrder the order in which they were set.
 	keys     map[string]string

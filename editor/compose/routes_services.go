@@ -30,7 +30,7 @@ func (c *conversion) routeServices() bool {
 
 		servers, first := calledServers(frontEnd, parts)
 		if servers == nil {
-			c.noteAllowedOrigin(frontEnd)
+			c.followAllowedOrigin(frontEnd)
 			continue
 		}
 
@@ -49,17 +49,19 @@ func (c *conversion) routeServices() bool {
 	return false
 }
 
-// noteAllowedOrigin adds a note if the project allows the pages of a front end at localhost, but not at 127.0.0.1, which
-// is the address that up prints.
-func (c *conversion) noteAllowedOrigin(frontEnd *routes.Part) {
+// followAllowedOrigin gives a front end the host name localhost if the project allows its pages there, but not at
+// 127.0.0.1, which up would print otherwise.
+func (c *conversion) followAllowedOrigin(frontEnd *routes.Part) {
 	project := c.source.Built(".").Project
 	allowed := project.Search(regexp.MustCompile(fmt.Sprintf(`(?i:origin|cors).*http://localhost:%d\b`, frontEnd.Published)))
 	if len(allowed) == 0 || strings.Contains(project.Code(allowed[0].At.File), fmt.Sprintf("127.0.0.1:%d", frontEnd.Published)) {
 		return
 	}
 
+	c.findService(frontEnd.Service).needsLocalhost = true
 	c.noteAt(Position(allowed[0].At), frontEnd.Service, Changed, "",
-		"the server may refuse pages from 127.0.0.1; if it does, open http://localhost:%d", frontEnd.Published)
+		"the server allows pages from http://localhost:%d, so up prints that address; add your domain before you deploy",
+		frontEnd.Published)
 }
 
 // publishedServers returns the servers that the Compose files build and publish. It works before the services are named.
