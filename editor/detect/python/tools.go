@@ -147,7 +147,7 @@ var tools = []detect.Tool{
 	},
 
 	{
-		Name: "seed script", Task: detect.Seed, Files: "seed.py seed_d*.py */seed.py */seed_d*.py",
+		Name: "seed script", Task: detect.Seed, Files: "seed.py seed_d*.py */seed.py */seed_d*.py */*/seed.py",
 		Command: "python -m {module}",
 	},
 	{
