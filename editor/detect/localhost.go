@@ -63,7 +63,7 @@ func (p *Project) findLocalServers(d *Description) {
 		var l *Local
 		urls := d.urlVariables(p, need.Service)
 		if !slices.ContainsFunc(urls, p.readsVariable) {
-			l = p.findHardCodedAddress(need.Service)
+			l = cmp.Or(p.findHardCodedAddress(need.Service), p.findAddressInFlags(d, need.Service))
 		}
 
 		// A constant for the hard-coded address often has the same name as a variable.
