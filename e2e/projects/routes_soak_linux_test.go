@@ -40,6 +40,16 @@ func TestPartsAtOneAddress(t *testing.T) {
 
 	p.expect(p.get("/version"), "^two$")
 	p.expect(p.get("/"), "<h1>Shopping")
+
+	p.replace("backend/index.js", "const server =", "app.use((_, response) => response.sendStatus(500));\nconst server =")
+	p.withVisitorOf([]string{"/api/notes", "/version"}, func() {
+		output, code := p.try("roboconf", "up", "-d")
+		if code != 1 {
+			t.Errorf("up exits with %d for a version that only answers with errors:\n%s", code, output)
+		}
+	})
+
+	p.expect(p.get("/version"), "^two$")
 }
 
 // typeGuideOfParts types the section of the guide, and takes the port that up prints.

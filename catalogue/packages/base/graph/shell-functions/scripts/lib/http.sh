@@ -29,8 +29,10 @@ each_backend() {
 	done
 	for ((i = 0; i < http_backend_size; i++)); do
 		# No process is started here, because each change of a backend reads all of them.
-		for key in path ip port weight health host paths pages failing; do
-			variable=http_backend_${i}_${key/path/name}
+		variable=http_backend_${i}_name
+		path=${!variable-}
+		for key in ip port weight health host paths pages failing; do
+			variable=http_backend_${i}_$key
 			printf -v $key %s "${!variable-}"
 		done
 		if [[ $failing && $good == *"<$host|$paths|$pages>"* ]]; then continue; fi
