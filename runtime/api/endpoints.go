@@ -73,6 +73,9 @@ func isURL(endpoint string) bool { return strings.Contains(endpoint, "://") }
 // entrances lists the usual names of the machines that visitors open first: proxies, and then front ends.
 var entrances = strings.Fields("balancer nginx caddy traefik proxy frontend front client ui")
 
+// frontEndName matches the path of a machine with a name such as shop-frontend or reactapp.
+var frontEndName = regexp.MustCompile(`frontend|\b(react|vue|angular|svelte)(js)?[-_]?(app|client|ui)?$`)
+
 // SetEndpoint sets s.Endpoint to the main endpoint of the instances, and prefers the URL of a machine that is named
 // like an entrance. If s.Endpoint is already a URL, it is kept.
 func (s *Status) SetEndpoint() {
@@ -87,7 +90,7 @@ func (s *Status) SetEndpoint() {
 
 	hasAPI := slices.ContainsFunc(s.Instances, func(i Instance) bool { return i.Path == "/api" || i.Path == "/backend" })
 	for _, i := range s.Instances {
-		isFrontEnd := strings.Contains(i.Path, "frontend") || (hasAPI && i.Path == "/web")
+		isFrontEnd := frontEndName.MatchString(i.Path) || (hasAPI && i.Path == "/web")
 		if url := MainEndpoint(i.Endpoints); isFrontEnd && isURL(url) {
 			all = append(all, url)
 		}

@@ -43,6 +43,8 @@ func TestTheAddressOfAnApplicationIsThatOfItsEntrance(t *testing.T) {
 		{Status{Instances: []Instance{backend, machine("/proxy", "127.0.0.1:6432->6432")}}, "http://127.0.0.1:8000/"},
 		{Status{Instances: []Instance{backend, machine("/shop-frontend", "127.0.0.1:80->80")}}, "http://127.0.0.1/"},
 		{Status{Instances: []Instance{backend, machine("/web", "127.0.0.1:80->80")}}, "http://127.0.0.1/"},
+		{Status{Instances: []Instance{backend, machine("/reactapp", "127.0.0.1:80->80")}}, "http://127.0.0.1/"},
+		{Status{Instances: []Instance{backend, machine("/reactions", "127.0.0.1:80->80")}}, "http://127.0.0.1:8000/"},
 		{Status{Instances: []Instance{frontend}, Endpoint: "https://shop.test/"}, "https://shop.test/"},
 	} {
 		if c.status.SetEndpoint(); c.status.Endpoint != c.want {
