@@ -38,6 +38,8 @@ var (
 	localHost    = regexp.MustCompile(`(?i)host(?:name)?["']?\]?\s*(?:=>|:=|[:=])\s*["']?` + loopback)
 	localSetting = regexp.MustCompile(`(?i)(user(?:name)?|pass(?:w(?:or)?d)?|database|db_?(?:name)?|(?-i:NAME|\bName)|port)` +
 		`(?:["']?\]?\s*(?:=>|:=|[:=])\s*(?:"([^"\n]*)"|'([^'\n]*)'|(\d+))|=([\w.-]+)(?:[ "']|$))`)
+	// sequelizeAccount matches the database, the user and the password as the first arguments of Sequelize.
+	sequelizeAccount = regexp.MustCompile(`new Sequelize\(\s*["']([\w-]+)["'],\s*["']([\w-]+)["'],\s*(?:["']([^"'\n]*)["']|null)`)
 	// localRedis matches a client of Redis with the default address.
 	localRedis = regexp.MustCompile(`(?:redis\.createClient|Redis|[rR]edisStore)\(\s*(?:\)|(?:host\s*=\s*)?["']` +
 		loopback + `)|` +
@@ -212,6 +214,12 @@ func (p *Project) connectionSettingsNear(at Place) Local {
 		*blockEnded = *blockEnded || strings.HasPrefix(strings.TrimSpace(line), "}")
 		if *blockEnded || hasDefault.MatchString(line) {
 			continue
+		}
+
+		if m := sequelizeAccount.FindStringSubmatch(line); m != nil && !p.EarlierModel {
+			l.Database = cmp.Or(l.Database, m[1])
+			l.User = cmp.Or(l.User, m[2])
+			l.Password = cmp.Or(l.Password, m[3])
 		}
 
 		for _, m := range localSetting.FindAllStringSubmatch(line, -1) {

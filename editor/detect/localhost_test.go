@@ -57,6 +57,7 @@ func TestServersOnLocalhost(t *testing.T) {
 			local(0, "", "", "shop"),
 		},
 		{PostgreSQL, "user: process.env.DB_USER,\nhost: 'localhost',\ndatabase: process.env.DB_NAME,", local(0, "", "", "")},
+		{MariaDB, "new Sequelize('shop', 'root', 'top', {\nhost: 'localhost',", local(0, "root", "top", "shop")},
 		{Redis, `new RedisStore()`, local(0, "", "", "")},
 		{Redis, `r = redis.Redis()`, local(0, "", "", "")},
 
