@@ -208,6 +208,10 @@ const (
 	mariadbCommand = `mariadb -N --default-character-set=utf8mb4 -u "$MYSQL_USER" "$MYSQL_DATABASE"`
 )
 
+// terminateUse is a sed command that adds the semicolon that MariaDB's client does not require after USE. It stops at the
+// first quote, because a later line may belong to a text.
+const terminateUse = `0,/[\x22\x27]/s/^(\s*use\s+[^ ;]+)\s*$/\1;/I`
+
 var sqlClients = map[Service]sqlClient{
 	PostgreSQL: {
 		debianPackage: "postgresql-client",
@@ -228,7 +232,7 @@ var sqlClients = map[Service]sqlClient{
 		historyTable:  "roboconf_migrations",
 		countTables:   "SELECT count(*)" + ownTables,
 		sedScript: `s/utf8mb4_0900_ai_ci/utf8mb4_unicode_ci/g; s/^(create|drop) schema/\1 database/I; ` +
-			`s/((table|exists|into|references) +)\x60[^\x60]+\x60\./\1/I`,
+			`s/((table|exists|into|references) +)\x60[^\x60]+\x60\./\1/I; ` + terminateUse,
 		undoCommand: `echo "SELECT table_type, table_name` + ownTables + `" | sql | ` +
 			`sed -E "s/^(BASE )?(.*)\t(.*)/SET foreign_key_checks = 0; DROP \2 \x60\3\x60;/" | sql`,
 	},
