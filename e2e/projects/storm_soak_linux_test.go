@@ -58,13 +58,16 @@ func TestStormInALab(t *testing.T) {
 	s.step("a changed Split.java is submitted", func() {
 		s.replace("topology/Split.java", "toLowerCase", "toUpperCase")
 		nimbus := s.container("master")
-		s.expect(s.up(), "replace /client")
+		plan := s.up()
+		s.expect(plan, "replace /client")
 		s.countsOn("worker1", "worker2")
 		if page := s.page(); !strings.Contains(page, "\nSTORM ") || strings.Contains(page, "\nstorm ") {
 			t.Fatalf("the old topology counts:\n%s", page)
 		}
 
-		s.expect(s.container("master"), nimbus)
+		if s.container("master") != nimbus {
+			t.Fatalf("Nimbus was replaced too:\n%s", plan)
+		}
 	})
 
 	s.step("a command adds a supervisor", func() {
