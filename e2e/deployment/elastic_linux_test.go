@@ -62,7 +62,7 @@ func (s *story) crowd(t *testing.T, args ...string) (leave func()) {
 const elasticStory = `
 deploy all
 settle
-load /front/haproxy sessions 570 shared by Tomcat
+load /front/haproxy sessions 515 shared by Tomcat
 run 10s
 accept rules tomcats
 run 3m

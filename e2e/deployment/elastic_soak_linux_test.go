@@ -24,9 +24,8 @@ func TestLabOfElasticLamp(t *testing.T) {
 	s := startElasticLamp(t)
 	s.checked(t, "/front")
 
-	// Four Tomcats can serve this crowd. Three are more than 20 % above the target, so the rule acts on one measurement.
 	v := s.visit(t, patient)
-	leave := s.crowd(t, s.url(t, "/front"), "570")
+	leave := s.crowd(t, s.url(t, "/front"), "515")
 	began := time.Now()
 	s.do(t, manager.SetRule{Do: manager.Accept, Name: "tomcats"})
 	s.added(t, "/app4")
