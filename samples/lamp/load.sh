@@ -10,25 +10,36 @@ address=${address%%/*}
 port=${address##*:}
 [ "$port" != "$address" ] || port=80
 
-# connect opens a connection for each visitor, or replaces it: HAProxy ends those without a request after 30 s.
+# connect keeps a connection open for each visitor. HAProxy ends those without a request after 30 s, so each one is
+# replaced every 20 s. To keep the load steady, the visitors take turns, and an old connection ends in the next call.
 connect() {
 	local i fd
+	for fd in "${replaced[@]}"; do exec {fd}>&-; done
+	replaced=()
+
 	for ((i = 0; i < visitors; i++)); do
-		fd=${open[i]:-}
-		[ -z "$fd" ] || exec {fd}>&-
+		if [ -z "${open[i]:-}" ]; then
+			due[i]=$((SECONDS + 1 + i % 20))
+		elif ((SECONDS >= due[i])); then
+			due[i]=$((due[i] + 20))
+			replaced+=("${open[i]}")
+		else
+			continue
+		fi
+
 		exec {fd}<>"/dev/tcp/${address%:*}/$port"
 		open[i]=$fd
 	done
 }
 
 trap exit INT TERM
-open=()
+open=() due=() replaced=()
 failed=0
 echo "$visitors visitors are connected to $url; Ctrl-C ends them"
 while true; do
-	connect
 	declare -A served=()
 	for ((until = SECONDS + 10; SECONDS < until; )); do
+		connect
 		if page=$(curl --silent --show-error --fail --max-time 30 "$url"); then
 			machine=$(sed -n 's|.*<p>Served by /\([^/<]*\).*|\1|p' <<<"$page")
 			served[$machine]=$((${served[$machine]:-0} + 1))
