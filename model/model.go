@@ -169,6 +169,8 @@ type Traits struct {
 	Aliases, Hosts string
 	// RoutedBy is the proxy that the labels or the variables of an image ask for requests.
 	RoutedBy Proxy
+	// Cluster holds the keys of the recipe that say how the replicas work together.
+	Cluster ClusterKeys
 }
 
 // Proxy is a kind of reverse proxy that finds its backends by inspecting the containers of its engine.

@@ -129,7 +129,7 @@ var modelRules = []ruleFunc{
 	checkInstanceNames, checkInstanceParents, checkInstanceValues,
 	checkSharedPorts, checkUnsatisfiedImports, checkSavedData, checkInstanceLimit,
 	checkUnresolvedValues, checkConsumers, checkSecondSources, checkOneImagePerMachine, checkReplicatedImages,
-	checkCommandFiles, checkRuleParameters, checkRuleComponents,
+	checkClusters, checkCommandFiles, checkRuleParameters, checkRuleComponents,
 	checkRuleQuantities, checkScaleRules, checkUnboundedRules, checkAllConditions,
 	checkOppositeRules, checkCloseThresholds, checkProbeComponents, checkProfileNames, checkDeployable,
 }

@@ -227,6 +227,13 @@ var frenchPhrases = map[string]string{
 	"write two delimiters, as in %s":          "écrivez deux délimiteurs, comme dans %s",
 	"%s is not the section that is open here": "%s n'est pas la section ouverte ici",
 
+	// Clusters.
+	"write the name of a component":              "écrivez le nom d'un composant",
+	"the instance exports no value for %s":       "l'instance n'exporte aucune valeur pour %s",
+	"it needs the key %s":                        "il lui faut la clé %s",
+	"there is no component %s":                   "il n'y a pas de composant %s",
+	"%s has no instances with quorum = majority": "%s n'a pas d'instances avec quorum = majority",
+
 	// Values of properties files.
 	"%s is a percentage, from 0 to 100":   "%s est un pourcentage, de 0 à 100",
 	"%s is from 0 to %s":                  "%s va de 0 à %s",

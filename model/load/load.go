@@ -149,6 +149,8 @@ type loader struct {
 	locations map[string]*near.Known
 	// missingPackage is true if a package requires another package that is not installed.
 	missingPackage bool
+	// clusterKeys holds the cluster keys of the recipes, by component.
+	clusterKeys map[string]model.ClusterKeys
 }
 
 // newLoader returns a loader with an empty result, and reads nothing yet. It keeps the previous result prev for reuse

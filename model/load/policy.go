@@ -64,6 +64,7 @@ var RecipeKeys = []string{
 	model.KeyStopSignal, model.KeyStopOrder,
 	KeyTimeout + "start", KeyTimeout + "deploy", KeyTimeout + "update", KeyTimeout + "stop", KeyTimeout + "undeploy",
 	KeyTimeout + "initialize", KeyDrain, model.KeyReadyTimeout, KeyExecSetup, KeyExecClient,
+	model.KeyQuorum, model.KeyReplication, model.KeyFailoverTime, model.KeyFailoverNeeds, model.KeySwitchoverTime,
 }
 
 // RecipeKeysOf returns the RecipeKeys that apply to an image, or to another kind of recipe. How an image stops is set
@@ -128,6 +129,10 @@ func newRecipeSchema(ofImage, ofSource bool) properties.Schema {
 
 		model.KeyStopSignal: {Type: signalType, Strict: true},
 		model.KeyStopOrder:  {Type: properties.Choice(model.StopTogether, model.StopMainFirst), Strict: true},
+	}
+
+	for name, plain := range clusterKeyTypes {
+		known[name] = properties.Key{Type: orReference(plain)}
 	}
 
 	s := properties.Schema{Lenient: true, Filled: true, AnyCase: KeyTimeout}
@@ -290,10 +295,11 @@ func (l *loader) readPolicies() {
 }
 
 // collectPolicies reads the settings of all recipes, and returns the policies by component. It also fills
-// Result.Images.
+// Result.Images and l.clusterKeys.
 func (l *loader) collectPolicies() map[string]model.Policy {
 	g := l.App.Graph
 	l.Images = map[string]*image.Spec{}
+	l.clusterKeys = map[string]model.ClusterKeys{}
 
 	policies := make(map[string]model.Policy, len(l.listing.configured)+len(l.Overlays))
 	for _, name := range slices.Sorted(maps.Keys(l.Overlays)) {
@@ -361,6 +367,9 @@ func (l *loader) applySettings(
 		}
 		if p != model.DefaultPolicy {
 			policies[c.Name] = p
+		}
+		if keys := clusterKeysOf(v); keys != (model.ClusterKeys{}) && !p.Job {
+			l.clusterKeys[c.Name] = keys
 		}
 
 		if dir, git := sourceIn(v); dir != "" {

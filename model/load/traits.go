@@ -48,6 +48,8 @@ func (l *loader) traitsOf(c *model.Component, folder string, upstreams []string)
 		return l.targetTraits(folder)
 	}
 
+	t.Cluster = l.clusterKeys[c.Name]
+
 	if spec := l.Images[c.Name]; spec != nil {
 		t.Ports = strings.Join(spec.List(image.KeyPorts), ",")
 		t.Variables = namedVariables(spec)

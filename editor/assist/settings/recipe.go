@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -105,6 +106,38 @@ func describedKeys() map[string]keyDoc {
 	}
 }
 
+// clusterKeys returns the keys that say how the replicas of a component work together, by name.
+func clusterKeys() map[string]keyDoc {
+	synchronous, asynchronous := string(model.Synchronous), string(model.Asynchronous)
+
+	return map[string]keyDoc{
+		model.KeyQuorum: {
+			snippet: model.Majority,
+			values:  []string{model.Majority},
+			doc:     "Tells simulations that the replicas only work while more than half of them run.",
+		},
+		model.KeyReplication: {
+			snippet: "${1|" + synchronous + "," + asynchronous + "|}",
+			values:  []string{synchronous, asynchronous},
+			doc: "Tells simulations that one replica is the primary, and the others are standbys with its data. " +
+				"With `synchronous`, each write needs a standby. With `asynchronous`, a failover loses recent writes.",
+		},
+		model.KeyFailoverTime: {
+			snippet: "${1:30s}",
+			doc: "The time from the loss of the primary until a standby serves. " +
+				"Without it, no standby takes over in a simulation.",
+		},
+		model.KeyFailoverNeeds: {
+			snippet: "${1:Component}",
+			doc:     "The component with `quorum = majority` that elects the new primary.",
+		},
+		model.KeySwitchoverTime: {
+			snippet: "${1:5s}",
+			doc:     "The time from a planned stop of the primary until a standby serves. By default `failover.time`.",
+		},
+	}
+}
+
 // recipeKeys returns the keys of load.RecipeKeys in their order, then the keys of images.
 func recipeKeys(ofImage bool) []keyDoc {
 	known := describedKeys()
@@ -137,6 +170,8 @@ func recipeKeys(ofImage bool) []keyDoc {
 		defaultValue: "5s",
 		doc:          "How long one check of `ready` may take. Three failures in a row withdraw the instance.",
 	}
+
+	maps.Copy(known, clusterKeys())
 
 	list := make([]keyDoc, 0, len(load.RecipeKeys))
 	for _, name := range load.RecipeKeysOf(ofImage) {
