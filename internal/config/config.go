@@ -31,6 +31,10 @@ const (
 
 	// InitRecord only exists in a model that roboconf init has generated.
 	InitRecord = Folder + "/init.json"
+
+	// LoadFile describes the requests of a load test, and CapacityFile holds its last result.
+	LoadFile     = Folder + "/load" + Ext
+	CapacityFile = Folder + "/capacity.json"
 )
 
 // IsEnvironmental reports whether a file matters only for a push to an environment.
@@ -89,6 +93,7 @@ func Strays(fsys fs.FS) (found []diag.Problem) {
 	entries, _ := fs.ReadDir(fsys, Folder)
 	known := []string{
 		"check", "profile", "init.json", "preferences" + Ext, "lab" + Ext, "environments/", "targets/", "prices/",
+		"load" + Ext, "capacity.json",
 	}
 	for _, e := range entries {
 		switch name := entryName(e); {

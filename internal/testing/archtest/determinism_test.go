@@ -71,6 +71,7 @@ var deterministic = []string{
 	"runtime/target/userdata",
 	"simulator",
 	"simulator/calibrate",
+	"simulator/capacity",
 	"simulator/explore",
 	"simulator/fault",
 	"simulator/profile",
@@ -106,6 +107,7 @@ var shells = []string{
 	"runtime/target",
 	"runtime/sources",
 	"simulator/calibrate/history",
+	"simulator/capacity/stored",
 	"simulator/player",
 	"simulator/simulatortest",
 }

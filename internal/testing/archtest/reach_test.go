@@ -124,6 +124,7 @@ var mayReach = []importRule{
 	{"cmd/roboconf", "cmd connects everything", world + engine + acme + conversion + cells + `
 		docs/reference docs/start cmd/roboconf/internal/... workflow
 		github.com/emersion/... simulator/calibrate simulator/explore simulator/rehearsal simulator/weak
+		simulator/capacity/...
 		catalogue/... simulator/calibrate/history present runtime/... docker/... editor/... tui/... diagram/...
 		samples course/... internal/...
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt filippo.io/age
@@ -627,6 +628,9 @@ var mayReach = []importRule{
 	},
 	{"simulator", inMemory, world},
 	{"simulator/calibrate", "it measures events that the caller passes in", world},
+	{"simulator/capacity", inMemory, world + weakPoints},
+	{"simulator/capacity/stored", "it reads the files of a project, and knows no deployment", world + weakPoints + `
+		simulator/capacity internal/gitfiles`},
 	{"simulator/explore", inMemory, world},
 	{"simulator/fault", "it has only aliases, for the released import path", values + machines + "runtime/fault"},
 	{"simulator/player", "it runs scenarios against an interface that a deployment implements", world + `

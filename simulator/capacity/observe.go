@@ -1,0 +1,252 @@
+package capacity
+
+import (
+	"math"
+	"slices"
+
+	"github.com/roboconf/workbench/model/services"
+)
+
+// Observation holds the mean readings of a lab, first without requests and then under load.
+type Observation struct {
+	Rate float64 // the successful requests per second
+	// Saturated means that the lab would not have served a higher rate.
+	Saturated    bool
+	Idle, Loaded Readings
+	HostCores    float64 // 0 if it is not known
+	HostUsed     float64 // the cores that all programs of the host used under load
+}
+
+// Readings are the readings of machines and of the processes of instances, by path.
+type Readings map[string]Reading
+
+// Reading is the mean use of a machine or an instance.
+type Reading struct {
+	Cores float64
+	// Limit is the CPU limit of a machine, or 0 if it has none.
+	Limit float64
+	// Queued is the number of requests that a machine has received, and that no program has read yet.
+	Queued float64
+}
+
+const (
+	// exhausted is the share of a CPU limit from which it counts as reached. A throttled container stays a little below
+	// its limit, because its callers do not always have a request ready.
+	exhausted = 0.85
+	// busyHost is the share of its cores from which a host makes programs wait.
+	busyHost = 0.9
+	// standingQueue is the mean number of waiting requests from which a service counts as saturated.
+	standingQueue = 0.5
+)
+
+// Derive returns the cost of each service of a design, and the bottleneck, from an observation of its lab. Services
+// without readings are left out. The caller adds the date and the description of the load.
+func Derive(d *Design, o Observation) *Measurement {
+	m := &Measurement{Version: FormatVersion, Rate: round(o.Rate), HostCores: o.HostCores, Services: map[string]Cost{}}
+
+	used := 0.0
+	for _, s := range d.Services {
+		idle, idleKnown := d.coresOf(s, o.Idle)
+		loaded, loadedKnown := d.coresOf(s, o.Loaded)
+		if !idleKnown || !loadedKnown {
+			continue
+		}
+
+		cost := costOf(s, idle, loaded, o.Rate)
+		cost.Behind = s.Background && isBehind(s, cost, o)
+		m.Services[s.Name] = cost
+		used += sum(loaded)
+	}
+
+	hostIsBusy := o.HostCores > 0 && o.HostUsed >= busyHost*o.HostCores
+	labFillsHost := hostIsBusy && used >= o.HostCores/2
+	m.BusyHost = hostIsBusy && !labFillsHost
+
+	limited := d.mostLimited(o.Loaded)
+	queueing := d.deepestQueue(o.Loaded, m)
+
+	switch {
+	case limited != nil:
+		m.Bottleneck = limited
+	case !o.Saturated:
+	case labFillsHost:
+		m.HostCores = round(used) // the load generator and the engine need the rest
+		m.Bottleneck = &Bottleneck{Cause: Host, Cores: m.HostCores}
+	case queueing != nil:
+		cost := m.Services[queueing.Name]
+		cost.Ceiling = round(o.Rate / float64(serving(*queueing, len(queueing.Replicas))))
+		m.Services[queueing.Name] = cost
+		m.Bottleneck = &Bottleneck{Service: queueing.Name, Cause: Workers}
+	default:
+		m.Bottleneck = &Bottleneck{Cause: Unexplained}
+	}
+
+	return m
+}
+
+// coresOf returns the cores that each replica of a service uses. It returns false if a reading is missing.
+func (d *Design) coresOf(s Service, readings Readings) (cores []float64, known bool) {
+	for _, replica := range s.Replicas {
+		used, known := d.replicaCores(replica, readings)
+		if !known {
+			return nil, false
+		}
+
+		cores = append(cores, used)
+	}
+
+	return cores, !s.External
+}
+
+// replicaCores returns the cores that a replica uses. The reading of its machine is preferred, because the agent and
+// short-lived processes count against the machine's limit too. Several replicas on one machine divide that reading in
+// proportion to their processes.
+func (d *Design) replicaCores(replica services.Copy, readings Readings) (cores float64, known bool) {
+	own, hasProcess := processCores(replica, readings)
+	machine, hasMachine := readings[replica.Machine]
+	if !hasMachine {
+		return own, hasProcess
+	}
+
+	neighbours := d.replicasOn(replica.Machine)
+	if len(neighbours) == 1 {
+		return machine.Cores, true
+	}
+
+	all := 0.0
+	for _, neighbour := range neighbours {
+		used, _ := processCores(neighbour, readings)
+		all += used
+	}
+
+	if all == 0 {
+		return machine.Cores / float64(len(neighbours)), hasProcess
+	}
+
+	return machine.Cores * own / all, hasProcess
+}
+
+// processCores returns the cores that the processes of a replica use, and whether it has any process.
+func processCores(replica services.Copy, readings Readings) (cores float64, hasProcess bool) {
+	for _, path := range pathsOf(replica) {
+		if reading, ok := readings[path]; ok {
+			cores += reading.Cores
+			hasProcess = true
+		}
+	}
+
+	return cores, hasProcess
+}
+
+func (d *Design) replicasOn(machine string) (replicas []services.Copy) {
+	for _, s := range d.Services {
+		for _, replica := range s.Replicas {
+			if replica.Machine == machine {
+				replicas = append(replicas, replica)
+			}
+		}
+	}
+
+	return replicas
+}
+
+// costOf returns the cost of a service from the cores that its replicas use without and with load.
+func costOf(s Service, idle, loaded []float64, rate float64) Cost {
+	replicas := float64(len(idle))
+	cost := Cost{Fingerprint: s.Fingerprint, Idle: round(sum(idle) / replicas), Cores: round(slices.Max(loaded))}
+
+	milliseconds := make([]float64, len(loaded))
+	for k := range loaded {
+		milliseconds[k] = 1000 * max(loaded[k]-idle[k], 0) / rate
+	}
+
+	if s.Sharing == Shared || replicas == 1 {
+		cost.CPU = round(sum(milliseconds))
+		return cost
+	}
+
+	busiest := slices.Max(milliseconds)
+	cost.CPU = round(busiest)
+	cost.StandbyCPU = round((sum(milliseconds) - busiest) / (replicas - 1))
+
+	return cost
+}
+
+// isBehind reports whether a background service seems to have more work than it can do: it has reached its CPU limit,
+// or it keeps exactly one core busy.
+func isBehind(s Service, cost Cost, o Observation) bool {
+	atLimit := slices.ContainsFunc(s.Replicas, func(replica services.Copy) bool {
+		machine := o.Loaded[replica.Machine]
+		return machine.Limit > 0 && machine.Cores >= exhausted*machine.Limit
+	})
+
+	return atLimit || isOneCore(cost.Cores)
+}
+
+// isOneCore reports whether a use of CPU is that of a single thread which never waits.
+func isOneCore(cores float64) bool { return cores >= exhausted && cores <= 1.1 }
+
+// mostLimited returns the service on the path of requests that is closest to its CPU limit, or nil if none has reached
+// its limit. Of several services on one machine, it returns the busiest.
+func (d *Design) mostLimited(loaded Readings) (found *Bottleneck) {
+	highest, busiest := exhausted, 0.0
+	for _, s := range d.Services {
+		for _, replica := range s.Replicas {
+			machine := loaded[replica.Machine]
+			if s.Background || machine.Limit == 0 {
+				continue
+			}
+
+			share := machine.Cores / machine.Limit
+			own, _ := d.replicaCores(replica, loaded)
+			if share > highest || (share == highest && own > busiest) {
+				highest, busiest = share, own
+				found = &Bottleneck{Service: s.Name, Cause: CPULimit, Cores: machine.Limit}
+			}
+		}
+	}
+
+	return found
+}
+
+// deepestQueue returns the measured service at which requests wait, or nil. If they wait at a caller and at a service
+// that it calls, the second one is the cause. A queue on a machine with several services explains nothing.
+func (d *Design) deepestQueue(loaded Readings, m *Measurement) *Service {
+	hasQueue := func(replica services.Copy) bool {
+		return loaded[replica.Machine].Queued >= standingQueue && len(d.replicasOn(replica.Machine)) == 1
+	}
+
+	var deepest *Service
+	for k, s := range d.Services {
+		_, measured := m.Services[s.Name]
+		if !measured || s.Background || !slices.ContainsFunc(s.Replicas, hasQueue) {
+			continue
+		}
+
+		if deepest == nil || len(s.Calls) < len(deepest.Calls) { // a service calls fewer others than its callers do
+			deepest = &d.Services[k]
+		}
+	}
+
+	return deepest
+}
+
+// serving returns how many of some running replicas of a service get calls.
+func serving(s Service, running int) int {
+	if s.Sharing == Shared {
+		return running
+	}
+
+	return min(running, 1)
+}
+
+func sum(figures []float64) (total float64) {
+	for _, figure := range figures {
+		total += figure
+	}
+
+	return total
+}
+
+// round rounds a figure to four decimals, which keeps the stored file readable.
+func round(figure float64) float64 { return math.Round(figure*1e4) / 1e4 }
