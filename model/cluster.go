@@ -50,6 +50,9 @@ type Cluster struct {
 // HasPrimary reports whether one replica takes all calls.
 func (c Cluster) HasPrimary() bool { return c.Replication != "" }
 
+// SharesData reports whether all replicas have the same data.
+func (c Cluster) SharesData() bool { return c.HasPrimary() || c.Majority }
+
 // BadClusterKey is a cluster key that refers to a variable which is missing, or whose value does not suit the key.
 type BadClusterKey struct {
 	Key, Variable string

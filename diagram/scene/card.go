@@ -27,6 +27,7 @@ var roleNames = map[services.Role]i18n.Text{
 	services.RoleConsole:     "[[role]]admin console",
 	services.RoleMonitoring:  "[[role]]monitoring",
 	services.RoleTestRunner:  "[[role]]test runner",
+	services.RoleQuorum:      "[[role]]quorum",
 }
 
 // cardOf returns what the box of a service says below its name.

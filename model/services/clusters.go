@@ -49,6 +49,29 @@ func Clusters(app *model.Application) (clusters []*Cluster) {
 	return clusters
 }
 
+// attachClusters sets m.Clusters, and Cluster and Elects of the services.
+func (m *Map) attachClusters(app *model.Application) {
+	m.Clusters = Clusters(app)
+
+	for _, c := range m.Clusters {
+		for _, member := range c.Members {
+			if s := m.At(member); s != nil && (s.Cluster == nil || c.HasPrimary()) {
+				s.Cluster = c
+			}
+		}
+	}
+
+	for _, c := range m.Clusters {
+		if c.Quorum == nil {
+			continue
+		}
+
+		if s := m.At(c.Quorum.Members[0]); s != nil && !s.Cluster.HasPrimary() {
+			s.Elects = true
+		}
+	}
+}
+
 // HasClusterKeys reports whether the recipe of any component has cluster keys.
 func HasClusterKeys(traits map[string]model.Traits) bool {
 	for _, t := range traits { // the order does not change the result

@@ -1,6 +1,7 @@
 package services
 
 import (
+	"cmp"
 	"path"
 	"regexp"
 	"slices"
@@ -55,6 +56,25 @@ func KindOf(component, image string) Kind {
 	return ""
 }
 
+// kindOfCluster returns the kind of a cluster whose own component is not a known server. It is "" for other services.
+func kindOfCluster(g *model.Graph, s *Service) Kind {
+	if s.Cluster == nil {
+		return ""
+	}
+
+	for _, c := range g.Supers(g.Component(s.Cluster.Component)) {
+		if kind := KindOf(c.Name, ""); kind != "" {
+			return kind
+		}
+	}
+
+	if s.Cluster.HasPrimary() || s.Elects {
+		return Database
+	}
+
+	return KindOf(s.Name, "")
+}
+
 // classifyServices sets Kind, Tool, Listens and Entry of each service. A tool or a known server is not an entry point if
 // HTTP clients have a better one, because its port is then published for developers.
 func (m *Map) classifyServices(app *model.Application) {
@@ -62,6 +82,7 @@ func (m *Map) classifyServices(app *model.Application) {
 		s := &m.Services[k]
 		if c := app.Graph.Component(s.Component); c != nil && !s.Job {
 			s.Kind = KindOf(s.Component, app.Traits[s.Component].Image)
+			s.Kind = cmp.Or(s.Kind, kindOfCluster(app.Graph, s))
 			s.Tool = s.Kind == "" && toolOf(app, s.Component) != RoleService
 			s.Listens = s.Kind != "" || slices.ContainsFunc(app.Graph.Exports(c), isPort)
 		}
@@ -88,13 +109,15 @@ func (m *Map) classifyServices(app *model.Application) {
 // entryRank returns a number that is higher for the services that users are more likely to open.
 func (s *Service) entryRank() int {
 	switch {
-	case s.Kind != "":
+	case s.Elects:
 		return 0
-	case s.Tool:
+	case s.Kind != "":
 		return 1
+	case s.Tool:
+		return 2
 	}
 
-	return 2
+	return 3
 }
 
 // guessDependencies adds to m.Guessed the services that mention a host name of another service, which is one of its

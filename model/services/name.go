@@ -29,6 +29,10 @@ func normalizeName(name string) string {
 // usualName returns the name of the instances if the component was named after it, as FrontEnd after front-end, or
 // ShopWeb, which extends Shop, after web. Otherwise it returns the component in lower case.
 func usualName(g *model.Graph, s *Service) string {
+	if name := nameOfCluster(g, s); name != "" {
+		return name
+	}
+
 	own := path.Base(s.Copies[0].Path)
 	whole := normalizeName(s.Component)
 
@@ -45,6 +49,35 @@ func usualName(g *model.Graph, s *Service) string {
 	}
 
 	return cmp.Or(strings.ToLower(s.Component), own)
+}
+
+// nameOfCluster returns the name of the program that a cluster runs, or "" if the usual name does that. That is the
+// known server that its component extends, or the member that runs on a helper without a process.
+func nameOfCluster(g *model.Graph, s *Service) string {
+	if s.Cluster == nil {
+		return ""
+	}
+
+	if s.Cluster.Component != s.Component {
+		member := path.Base(s.Cluster.Members[0])
+
+		switch {
+		case g.Policy(s.Component).Service():
+			return ""
+		case strings.HasSuffix(normalizeName(s.Cluster.Component), normalizeName(member)):
+			return member
+		}
+
+		return strings.ToLower(s.Cluster.Component)
+	}
+
+	// An application that extends a package's component for a second cluster keeps its own name for it.
+	supers := g.Supers(g.Component(s.Component))
+	if len(supers) > 1 && KindOf(s.Component, "") == "" && KindOf(supers[1].Name, "") != "" {
+		return strings.ToLower(supers[1].Name)
+	}
+
+	return ""
 }
 
 // fallbackNames generate names that distinguish services with the same usual name, the best first. The last one gives
@@ -90,5 +123,10 @@ func (m *Map) assignNames(g *model.Graph) {
 		for _, s := range group {
 			servicesByName[s.Name] = []*Service{s}
 		}
+	}
+
+	m.byName = make(map[string]int, len(m.Services))
+	for k, s := range slices.Backward(m.Services) {
+		m.byName[s.Name] = k
 	}
 }

@@ -29,6 +29,7 @@ const (
 	RoleConsole
 	RoleMonitoring
 	RoleTestRunner
+	RoleQuorum // it elects the primary of another service
 )
 
 var serverRoles = map[Kind]Role{
@@ -129,6 +130,8 @@ func knownRole(app *model.Application, s Service, callsOthers bool) Role {
 	switch {
 	case s.Job:
 		return RoleJob
+	case s.Elects:
+		return RoleQuorum
 	case s.Kind != "":
 		return serverRoles[s.Kind]
 	case c != nil && slices.ContainsFunc(app.Graph.Imports(c), isBackend), slices.ContainsFunc(names, isHAProxy):

@@ -29,6 +29,10 @@ type Service struct {
 	Host string
 	// Missing are the prefixes of its mandatory imports that no instance exports to it.
 	Missing []string
+	// Cluster is the cluster that its replicas, or instances on them, are members of. It is nil if there is none.
+	Cluster *Cluster
+	// Elects is true if the service is the quorum that the failover of another service needs.
+	Elects bool
 }
 
 // Copy is one replica of a service.
@@ -51,9 +55,11 @@ type Map struct {
 	Dependencies []Dependency
 	// Guessed are the dependencies without an import, where From mentions the host of To in its environment, its
 	// command or its configuration, or is a proxy that To asks for requests.
-	Guessed []Dependency
-	Idle    []string // the paths of the machines with nothing on them
-	byPath  map[string]int
+	Guessed  []Dependency
+	Idle     []string // the paths of the machines with nothing on them
+	Clusters []*Cluster
+	byPath   map[string]int
+	byName   map[string]int
 }
 
 // Of returns the services of an application. A service consists of the instances of a component that run directly on
@@ -62,6 +68,7 @@ type Map struct {
 func Of(app *model.Application) *Map {
 	m := &Map{byPath: map[string]int{}}
 	g := groupInstances(app, m)
+	m.attachClusters(app)
 	m.assignNames(app.Graph)
 	for k, host := range g.hosts {
 		if host >= 0 {
@@ -78,9 +85,15 @@ func Of(app *model.Application) *Map {
 
 // Named returns the service with a name, or nil if there is none.
 func (m *Map) Named(name string) *Service {
+	if k, ok := m.byName[name]; ok {
+		return &m.Services[k]
+	}
+
+	// A map that Of has not made has no index.
 	if k := slices.IndexFunc(m.Services, func(s Service) bool { return s.Name == name }); k >= 0 {
 		return &m.Services[k]
 	}
+
 	return nil
 }
 

@@ -60,7 +60,7 @@ func (e *Exporters) Splits() []Split {
 			sources := slices.DeleteFunc(e.Sources(consumer, i.Prefix), func(s *Source) bool {
 				return !stores.hasData(s)
 			})
-			if stores.onSeveralServers(sources) && !stores.replicateEachOther(sources) {
+			if stores.onSeveralServers(sources) && !stores.replicateEachOther(sources) && !stores.formCluster(sources) {
 				splits = append(splits, Split{Consumer: consumer.Name, Prefix: i.Prefix, Sources: sources})
 			}
 		}
@@ -123,6 +123,17 @@ func (f storeFinder) isStore(component string) bool {
 
 func (f storeFinder) onSeveralServers(sources []*Source) bool {
 	return slices.ContainsFunc(sources, func(s *Source) bool { return f.serverOf(s) != f.serverOf(sources[0]) })
+}
+
+// formCluster reports whether all sources are, or run on, members of one cluster with a primary or a quorum.
+func (f storeFinder) formCluster(sources []*Source) bool {
+	return slices.ContainsFunc(Clusters(f.app), func(c *Cluster) bool {
+		isOutside := func(s *Source) bool {
+			return !slices.ContainsFunc(c.Members, func(member string) bool { return model.Within(s.Path(), member) })
+		}
+
+		return c.SharesData() && !slices.ContainsFunc(sources, isOutside)
+	})
 }
 
 // replicateEachOther reports whether one of the servers imports from another, as replicas and members of a cluster do.
