@@ -27,6 +27,7 @@ type client struct {
 	cache          []cachedInstance // the first instances that an agent has referred to
 	paused         bool             // whether its machine is paused
 	deferredEvents []event          // events that became due while it was paused
+	repeats        repeats
 
 	// After a fault.Split, the two agents of a machine refer to each other.
 	previous, successor *client
@@ -45,7 +46,7 @@ type timer struct {
 // returns false for unknown names.
 func isPeriodicTimer(timer string) bool {
 	switch timer {
-	case "heartbeat", "check", "flush", "retry-endless", "descent", "react", "drain":
+	case heartbeatTimer, checkTimer, "flush", "retry-endless", "descent", "react", "drain":
 		return true
 	}
 	// Manager.Undecided reports whether these timers still matter.
@@ -257,9 +258,15 @@ func (w *World) setTimer(c *client, e fsm.Wait) {
 // fireTimer wakes the state machine of a client, unless the timer has been replaced or the process has exited.
 func (w *World) fireTimer(c *client, e event) {
 	slot := &c.timers[e.arg>>32]
-	if c.stateMachine != nil && slot.gen == uint32(e.arg) {
-		w.stepClient(c, slot.woken)
+	if c.stateMachine == nil || slot.gen != uint32(e.arg) || (slot.name == heartbeatTimer && w.skipHeartbeats(c)) {
+		return
 	}
+
+	if slot.name == checkTimer {
+		w.lastCheck = w.now
+	}
+
+	w.stepClient(c, slot.woken)
 }
 
 // cancelTimers invalidates every timer of a process that has exited.

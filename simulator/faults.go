@@ -15,6 +15,7 @@ import (
 // suitable state.
 func (w *World) Break(f fault.Fault) error {
 	defer w.updateVisitor()
+	defer w.truth.markAllClusters() // a fault of a link changes no instance
 
 	w.recordDeed(Deed{Fault: f})
 	w.addTrace(trace.Entry{Kind: trace.Fault, Words: fault.Words(f)})
@@ -174,9 +175,10 @@ func (w *World) crashMachine(c *client) {
 
 // withNestedMachines calls fn for a machine and for the machines that run on it, innermost first.
 func (w *World) withNestedMachines(c *client, fn func(*client)) {
+	inside := c.path + "/"
 	for _, other := range slices.Backward(w.clients[1:]) {
 		m := other.machine
-		if strings.HasPrefix(other.path, c.path+"/") && m.power != powerGone && m.power != powerCreating {
+		if strings.HasPrefix(other.path, inside) && m.power != powerGone && m.power != powerCreating {
 			fn(other)
 		}
 	}
@@ -196,6 +198,7 @@ func (w *World) onMachine(f fault.Fault, path string, fn func(*client)) error {
 		return i18n.Errorf("%s: there is no machine at %s now", f.Fault(), path)
 	}
 
+	w.resumeHeartbeats(c)
 	fn(c)
 	return nil
 }

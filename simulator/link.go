@@ -156,6 +156,7 @@ func (w *World) handleAtBroker(c *client, p outgoing) {
 	switch p.kind {
 	case binding:
 		w.broker.Bind(c.queue, p.to)
+		c.repeats.askedAt = w.handled
 		return
 	case unbinding:
 		w.broker.Unbind(c.queue, p.to)
@@ -166,10 +167,10 @@ func (w *World) handleAtBroker(c *client, p outgoing) {
 		return
 	}
 
-	routed := w.broker.Publish(p.to, p.msg)
+	routed := w.route(c, p)
 	w.recordConfirmed(&c.link, p)
 	for _, q := range routed {
-		w.scheduleDownstream(w.clients[w.queueOwners[q-1]])
+		w.scheduleDownstream(w.ownerOf(q))
 	}
 
 	if len(routed) == 0 && p.to.Direct() {
@@ -306,6 +307,8 @@ func (w *World) isPartitioned(c *client) bool {
 
 // refreshLink recomputes whether messages can pass, invalidates the scheduled arrivals and schedules them again.
 func (w *World) refreshLink(c *client) {
+	w.resumeHeartbeats(c)
+
 	l := &c.link
 	l.gen++
 	l.upScheduled = false

@@ -295,6 +295,8 @@ func (w *World) bootAgent(c *client, life uint64, fails bool) {
 
 // handleExit ends an agent process at its own request. Its last messages are still sent.
 func (w *World) handleExit(c *client) {
+	w.resumeHeartbeats(c)
+
 	c.machine.journal = c.agent.Journal()
 	if c.machine.journal.Empty() {
 		c.machine.journal = nil

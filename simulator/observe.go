@@ -20,6 +20,7 @@ type groundTruth struct {
 	byPath      map[string]*instance
 	order       []*property.Instance // parents first
 	stale       bool                 // whether instances were added, removed or renamed
+	reshapes    int                  // how often an instance was added or removed
 	reported    map[string]bool      // violations that were already reported
 	removedRuns map[runKey]int32     // number of recipe runs of removed instances
 	hasStarted  map[string]bool      // components that have had a started instance
@@ -29,6 +30,9 @@ type groundTruth struct {
 	tracksChanges bool        // whether Changes has been called
 	changed       []*instance // instances that changed since the last call of Changes
 	visit         *visitState // nil without a visitor
+
+	clusters      []*cluster
+	clustersDirty bool // whether any cluster is dirty
 }
 
 // instance is the real state of an instance, with its simulated properties.
@@ -43,6 +47,8 @@ type instance struct {
 	applied    []agent.Imports // the imports that its program uses
 	restarts   int             // number of process restarts within updates
 	stoppedFor string          // see recordStopCause
+	isNotified bool            // whether it is in visitState.changed
+	cluster    *cluster        // the cluster of which it is a member, or nil
 }
 
 // lookupInstance returns the instance at path, or nil if there is none.
@@ -111,6 +117,8 @@ func (w *World) refreshInstances() {
 			t.notifyVisitor(old[i.Path])
 		}
 	}
+
+	w.refreshClusters()
 }
 
 // keepRunCounts stores the numbers of recipe runs of a removed instance.
@@ -292,6 +300,7 @@ func (w *World) observeManagerChange(e manager.Changed) {
 	if e.Created || e.Removed {
 		w.truth.stale = true
 		if w.operationCount > 1 { // The first operation creates the application, which is not a change.
+			w.truth.reshapes++
 			w.noteAddedOrRemoved(e)
 		}
 		return

@@ -84,16 +84,19 @@ func (t *groundTruth) markChanged(i *instance) {
 	}
 }
 
-// notifyVisitor makes the visitor look at an instance again.
+// notifyVisitor makes the visitor look at an instance again, and its cluster too.
 func (t *groundTruth) notifyVisitor(i *instance) {
-	if t.visit != nil {
+	t.markCluster(i.cluster)
+
+	if t.visit != nil && !i.isNotified {
+		i.isNotified = true
 		t.visit.changed = append(t.visit.changed, i)
 	}
 }
 
 // markSubtree calls markChanged and notifyVisitor for the instance at path and its descendants.
 func (t *groundTruth) markSubtree(path string) {
-	isObserved := t.tracksChanges || t.visit != nil
+	isObserved := t.tracksChanges || t.visit != nil || t.clusters != nil
 	if !isObserved || t.byPath[path] == nil {
 		return
 	}

@@ -22,6 +22,7 @@ const (
 	onAlreadyCreated                  // a target that was asked again for a machine returns the existing one
 	onExternalAction                  // a message was sent or a file was written for a command
 	onPoll                            // a check measures its instances
+	onPromotionDue                    // a standby may take over
 )
 
 // happensOnMachine reports whether the event happens on a machine, and must therefore wait while the machine is paused.

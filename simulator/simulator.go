@@ -10,6 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/services"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/bus/memory"
 	"github.com/roboconf/workbench/runtime/fsm"
@@ -49,6 +50,10 @@ type Options struct {
 	Persistent []string
 	// Heals makes the manager create destroyed machines again, as it does in an environment on a container engine.
 	Heals bool
+	// SkipsRepeats leaves out the messages that change nothing: the heartbeats of healthy agents, and exports that an
+	// importer already has. The cost of a fault then depends on what it affects, and not on the size of the application.
+	// The trace differs only in its times.
+	SkipsRepeats bool
 	// Abandon is called periodically. Once it returns true, the world has no more events. It may be nil.
 	Abandon func() bool
 
@@ -74,6 +79,8 @@ type World struct {
 	deeds     []Deed
 	abandoned bool // see Options.Abandon
 
+	hasClusterKeys bool // whether any of the traits describes a cluster
+
 	broker            memory.Broker
 	clients           []*client // clients[0] is the manager
 	queueOwners       []int32   // index of the client that owns each queue, at memory.Queue-1
@@ -90,6 +97,7 @@ type World struct {
 	outageGen uint64
 	// reconnectDeadline is the time until which the manager waits for agents to reconnect.
 	reconnectDeadline time.Duration
+	lastCheck         time.Duration // when the manager last counted the missed heartbeats
 
 	truth           groundTruth
 	audit           audit
@@ -122,6 +130,7 @@ func New(app *model.Application, o Options) *World {
 		answers:   map[string][]error{},
 	}
 
+	w.hasClusterKeys = services.HasClusterKeys(app.Traits)
 	w.truth.byPath = map[string]*instance{}
 	w.truth.hasStarted = map[string]bool{}
 	w.audit.runs = map[string]*action{}
@@ -153,6 +162,8 @@ func (o Options) managerConfig(epoch string) manager.Config {
 // RestartManager replaces the manager with a new process, which only has the state that the previous process stored
 // (LC-110).
 func (w *World) RestartManager() {
+	w.forEachClient(w.resumeHeartbeats)
+
 	c := w.clients[0]
 	c.cancelTimers()
 	cfg := w.options.managerConfig(fmt.Sprintf("manager/%d@%d", w.options.Seed, w.steps))
@@ -350,6 +361,12 @@ func (w *World) Trace() *trace.Trace { return &w.trace }
 // Statuses returns the state of the instances as the manager knows it.
 func (w *World) Statuses() []manager.Status { return w.manager.Statuses(w.app) }
 
+// NotRunning returns the sorted paths of the instances that the manager does not know to be running.
+func (w *World) NotRunning() []string { return w.manager.NotRunning(w.app) }
+
+// Reshapes returns how often an instance has been added or removed since the creation of the application.
+func (w *World) Reshapes() int { return w.truth.reshapes }
+
 // Graph returns the graph of the manager.
 func (w *World) Graph() *model.Graph { return w.manager.Graph(w.app) }
 
@@ -411,6 +428,8 @@ func (w *World) handleEvent(e event) {
 		w.runExternalAction(e.arg)
 	case onPoll:
 		w.runPoll(int(e.arg))
+	case onPromotionDue:
+		w.truth.markAllClusters()
 	default:
 		w.handleMachineEvent(c, e)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/recipe"
+	"github.com/roboconf/workbench/model/services"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator/property"
@@ -24,6 +25,8 @@ func (w *World) Release(app *model.Application) {
 	}
 
 	w.traits = traits
+	w.hasClusterKeys = services.HasClusterKeys(traits)
+	w.truth.stale = w.truth.stale || w.hasClusterKeys
 }
 
 // needsRestart reports whether an update of a service can only be applied by a new process. On real machines, package

@@ -19,6 +19,10 @@ type visitState struct {
 	changed []*instance        // instances that changed since the last check
 	routes  map[string][]route // by the path of the caller
 	skipped map[string]bool    // paths of the instances that are not called, including removed ones
+	// isPaused means that the changes are only collected; see PauseVisit.
+	isPaused bool
+	// clusterCallers are the instances that call the primary of each cluster.
+	clusterCallers map[*cluster][]*instance
 }
 
 // route is a service that a process calls, or has called. A balancer has one for each host name.
@@ -31,7 +35,9 @@ type route struct {
 // Visit returns a new visitor, which sends its requests after each event from now on. It replaces any previous visitor.
 func (w *World) Visit() *visitor.Visitor {
 	v := &visitState{routes: map[string][]route{}, skipped: map[string]bool{}}
+	v.clusterCallers = map[*cluster][]*instance{}
 	all := w.System().Instances
+	w.updateClusters()
 
 	entries := w.entryPoints()
 	w.truth.visit = nil
@@ -47,32 +53,69 @@ func (w *World) Visit() *visitor.Visitor {
 	}
 
 	w.showChanges()
-	v.Enter(entries)
+	w.enter(entries)
 	v.Check(w.now)
 
 	return &v.Visitor
 }
 
-// entryPoints returns the entry points at which a visitor's requests arrive.
-func (w *World) entryPoints() []string {
-	return services.Entries(&model.Application{Graph: w.graph, Instances: w.Instances(), Traits: w.traits})
+// PauseVisit keeps the visitor from sending requests until Revisit.
+func (w *World) PauseVisit() {
+	if v := w.truth.visit; v != nil {
+		v.isPaused = true
+	}
 }
 
-// updateVisitor shows the latest changes to the visitor, if there is one, and lets it send its requests.
+// Revisit makes the present visitor forget what it has noticed, and go on. Unlike Visit, it only costs as much as has
+// changed, but it keeps the entries and the instructions of the visitor. The visitor looks again at the instance at
+// path, which the caller may have described to it.
+func (w *World) Revisit(path string) {
+	v := w.truth.visit
+	if v == nil {
+		return
+	}
+
+	v.isPaused = false
+	w.truth.markSubtree(path)
+	w.updateVisitor()
+	v.Restart(w.now)
+}
+
+// entryPoints returns the entry points at which a visitor's requests arrive.
+func (w *World) entryPoints() []string {
+	return services.Entries(w.application())
+}
+
+// enter adds entries to the visitor. Clients of a cluster with a primary follow that primary.
+func (w *World) enter(entries []string) {
+	v := w.truth.visit
+	v.Enter(entries)
+
+	for _, path := range entries {
+		if member := w.memberAt(path); member != nil && member.cluster.HasPrimary() {
+			v.FollowComponent(path)
+		}
+	}
+}
+
+// updateVisitor lets the clusters react to the latest changes. It then shows these to the visitor, if there is one, and
+// lets it send its requests.
 func (w *World) updateVisitor() {
+	w.updateClusters()
+
 	v := w.truth.visit
 	if v != nil && w.truth.stale {
 		w.refreshInstances()
 	}
 
-	if v == nil || len(v.changed) == 0 {
+	if v == nil || v.isPaused || len(v.changed) == 0 {
 		return
 	}
 
 	w.showChanges()
 
 	if v.LockedOut() {
-		v.Enter(w.entryPoints())
+		w.enter(w.entryPoints())
 	}
 
 	v.Check(w.now)
@@ -91,6 +134,7 @@ func (w *World) showChanges() {
 	}
 
 	for _, i := range v.changed {
+		i.isNotified = false
 		v.Set(w.describeProcess(i))
 	}
 
@@ -114,7 +158,7 @@ func (w *World) describeProcess(i *instance) visitor.Process {
 	p.Path = i.Path
 	p.Exports = i.StartedWith
 
-	p.Up = !p.Gone && !v.skipped[i.Path] && w.isListening(i)
+	p.Up = !p.Gone && !v.skipped[i.Path] && w.isListening(i) && !w.isHeldBack(i)
 	if !p.Up {
 		return p
 	}
@@ -133,8 +177,9 @@ func (w *World) describeProcess(i *instance) visitor.Process {
 	v.routes[i.Path] = routes
 
 	for _, r := range routes {
-		if r.To != nil || w.failsWithoutEndpoint(i, r) {
-			p.Calls = append(p.Calls, r.Call)
+		isNeeded := r.To != nil || w.failsWithoutEndpoint(i, r)
+		if isNeeded && !w.isClusterTraffic(i, r) {
+			p.Calls = append(p.Calls, w.withoutStandbys(i, r.Call))
 		}
 	}
 

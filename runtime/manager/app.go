@@ -134,6 +134,8 @@ type host struct {
 	deadEpochs []string
 	// missedHeartbeats is not stored in the journal; see HeartbeatTimeout.
 	missedHeartbeats int
+	// heartbeatsAssumed is not stored either; see AssumeHeartbeats.
+	heartbeatsAssumed bool
 
 	// target holds the target settings while the machine is acquired. The value is replaced, never modified.
 	target        *targetSettings

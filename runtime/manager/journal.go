@@ -69,6 +69,7 @@ func (m *persistentState) normalize() {
 
 		for k := range a.hosts {
 			a.hosts[k].missedHeartbeats = 0
+			a.hosts[k].heartbeatsAssumed = false
 		}
 	}
 }

@@ -543,7 +543,7 @@ func (m *Manager) checkHeartbeats() {
 	for _, name := range m.appNames() {
 		a := m.apps[name]
 		for k := range a.hosts {
-			if h := &a.hosts[k]; h.node >= 0 && m.countMissedHeartbeat(a, h) {
+			if h := &a.hosts[k]; h.node >= 0 && !h.heartbeatsAssumed && m.countMissedHeartbeat(a, h) {
 				found = append(found, MissedHeartbeats{
 					App:    name,
 					Path:   a.nodes[h.node].path,

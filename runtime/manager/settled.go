@@ -211,5 +211,11 @@ func (a *app) hasTimedWait() bool {
 		return true
 	}
 
-	return a.hasTurns && slices.ContainsFunc(a.nodes, func(n node) bool { return n.hasBegunTurn() })
+	for i := 0; a.hasTurns && i < len(a.nodes); i++ { // by index, because nodes are large
+		if a.nodes[i].hasBegunTurn() {
+			return true
+		}
+	}
+
+	return false
 }

@@ -101,6 +101,13 @@ func TestWhatTheVisitorSees(t *testing.T) {
 		"outermost": {
 			func(s *shop) { s.front.machine = "" }, newAdmin, "some requests fail .* Admin restarts",
 		},
+		"a cluster": {
+			func(s *shop) {
+				s.db.settings += "replication = synchronous\nfailover.time = 22s\nswitchover.time = 5s"
+				s.db.count = 3
+			},
+			func(s *shop) { s.db.version++ }, outage + "DB switches over to a standby",
+		},
 		"no reload": {func(s *shop) { s.front.settings = restarts }, newWeb, outage + "Front restarts"},
 		"no update script": {
 			func(s *shop) {

@@ -30,6 +30,9 @@ const (
 	Failed = "failed"
 )
 
+// Promoted is the value of To in an entry of kind Note about a standby that becomes the primary.
+const Promoted = "promoted"
+
 // Entry is one recorded event. It is immutable.
 type Entry struct {
 	Seq     int           // from 0

@@ -46,28 +46,31 @@ type node struct {
 	Process
 	calls [][]*node // the nodes of the endpoints in Process.Calls
 	// the number of callers that use each address
-	callers map[Address]int
-	seen    uint64    // number of the last walk that reached it
-	serves  bool      // result of that walk
-	needs   [][]*node // its calls when it was last up
-	behind  *node     // a process in needs that was down at the same time
+	callers     map[Address]int
+	calledBy    []*node   // a node for each call that leads here
+	isDefective bool      // see updateDefect
+	affectedAt  uint64    // the number of the last check at which a call led from it to a defect
+	seen        uint64    // number of the last walk that reached it
+	serves      bool      // result of that walk
+	needs       [][]*node // its calls when it was last up
+	behind      *node     // a process in needs that was down at the same time
 	// how long it has been the cause of an interruption
 	blamed  time.Duration
-	proxied bool   // see EnterByProxy
+	proxied bool   // see FollowComponent
 	assumed []Call // see Assume
 
-	unconnected string // the name of its service, if that is Unconnected
+	unconnected string       // the name of its service, if that is Unconnected
+	takeover    visit.Reason // see NoteTakeover
 }
 
 // Visitor tracks the processes of an application, and measures how long requests fail. The zero value has no processes.
 type Visitor struct {
-	nodes   map[string]*node
-	all     []*node // in the order of their arrival
-	entries []*node
-	// defects counts the endpoints in use that do not answer, and the calls without an endpoint. The graph is not
-	// walked while it is zero.
-	defects int
-	walks   uint64
+	nodes     map[string]*node
+	all       []*node // in the order of their arrival
+	entries   []*node
+	defective []*node // see updateDefect
+	checks    uint64
+	walks     uint64
 
 	balancers []string        // see Retry
 	tools     map[string]bool // the paths of the processes on which no request depends
@@ -124,8 +127,8 @@ func (v *Visitor) Set(p Process) {
 		p.Calls = slices.DeleteFunc(slices.Clone(p.Calls), v.leadsToTool)
 	}
 
-	v.countCalls(n, -1)
-	v.defects -= n.unansweredCallers()
+	before := n.calls
+	n.countCalls(-1)
 
 	n.calls = make([][]*node, len(p.Calls))
 	n.Process = p
@@ -140,8 +143,16 @@ func (v *Visitor) Set(p Process) {
 		n.needs = n.calls
 	}
 
-	v.defects += n.unansweredCallers()
-	v.countCalls(n, 1)
+	n.countCalls(1)
+	v.updateDefect(n)
+
+	for _, calls := range [...][][]*node{before, n.calls} {
+		for _, callees := range calls {
+			for _, callee := range callees {
+				v.updateDefect(callee)
+			}
+		}
+	}
 
 	if arrives {
 		v.inheritAssumedCalls(n)
@@ -151,26 +162,28 @@ func (v *Visitor) Set(p Process) {
 // unansweredCallers returns the number of callers that get no answer from the process.
 func (n *node) unansweredCallers() (count int) {
 	for at, callers := range n.callers { // a sum, so the order does not matter
-		if !n.answersAt(at) {
+		if callers > 0 && !n.answersAt(at) {
 			count += callers
 		}
 	}
 	return count
 }
 
-// countCalls adds the calls of n to the callers of their endpoints and to v.defects, or subtracts them if sign is -1.
-func (v *Visitor) countCalls(n *node, sign int) {
+// countCalls adds the calls of n to the callers of their endpoints, or subtracts them if sign is -1.
+func (n *node) countCalls(sign int) {
 	for k, c := range n.Calls {
-		if len(c.To) == 0 {
-			v.defects += sign
-		}
-
 		for j, to := range c.To {
 			callee := n.calls[k][j]
 			callee.callers[to.Address] += sign
-			if !callee.answersAt(to.Address) {
-				v.defects += sign
+
+			if sign > 0 {
+				callee.calledBy = append(callee.calledBy, n)
+				continue
 			}
+
+			last := len(callee.calledBy) - 1
+			callee.calledBy[slices.Index(callee.calledBy, n)] = callee.calledBy[last]
+			callee.calledBy = callee.calledBy[:last]
 		}
 	}
 }
@@ -189,8 +202,16 @@ func (v *Visitor) Enter(paths []string) {
 func (v *Visitor) EnterByProxy(paths []string) {
 	v.Enter(paths)
 	for _, path := range paths {
-		v.ensureNode(path).proxied = true
+		v.FollowComponent(path)
 	}
+}
+
+// FollowComponent sends the requests of an entry to another process of its component while it is down.
+func (v *Visitor) FollowComponent(path string) { v.ensureNode(path).proxied = true }
+
+// NoteTakeover records that a standby has replaced the primary at a path, which explains an interruption.
+func (v *Visitor) NoteTakeover(path string, reason visit.Reason) {
+	v.ensureNode(path).takeover = reason
 }
 
 // Avoid removes the entries for which the given function returns true, unless none would be left.
@@ -250,6 +271,7 @@ func (v *Visitor) Check(now time.Duration) {
 	v.Pass(now - v.since)
 	v.since = now
 
+	v.markAffected()
 	v.cause = v.rootCause(v.findFailure())
 	if !v.checked {
 		v.checked = true
@@ -263,6 +285,25 @@ func (v *Visitor) Check(now time.Duration) {
 			return n.Up && v.mayServe(n)
 		})
 	}
+}
+
+// Restart forgets all measurements, and checks again at the time now.
+func (v *Visitor) Restart(now time.Duration) {
+	for _, n := range v.all {
+		n.blamed = 0
+		n.behind = nil
+		n.takeover = ""
+	}
+
+	v.cause = nil
+	v.mainCause = nil
+	v.downtime = 0
+	v.checked = false
+	v.totalOutage = false
+	v.rerouted = false
+	v.unknown = nil
+
+	v.Check(now)
 }
 
 // Pass accounts for a period in which nothing changes, and which is not included in the times given to Check.
@@ -302,7 +343,7 @@ func (v *Visitor) findFailure() *node {
 
 // findFailureBehind is like findFailure for the calls that n makes, directly or indirectly.
 func (v *Visitor) findFailureBehind(n *node) *node {
-	if v.defects == 0 || n.seen == v.walks {
+	if !v.isAffected(n) || n.seen == v.walks {
 		return nil
 	}
 
@@ -349,6 +390,9 @@ func (v *Visitor) tryReroute(n *node, call int) bool {
 
 // mayServe reports whether a request to a process that is up can succeed. It caches the result for the current walk.
 func (v *Visitor) mayServe(n *node) bool {
+	if !v.isAffected(n) {
+		return true
+	}
 	if n.seen == v.walks {
 		return n.serves
 	}
@@ -420,6 +464,8 @@ func (v *Visitor) Result() *visit.Result {
 	r.Reason = visit.Stops
 	if cause == v.initialCause {
 		r.Reason = visit.Down
+	} else if cause.takeover != "" && !r.Lasting {
+		r.Reason = cause.takeover
 	} else if cause.Up {
 		r.Reason = visit.Restarts
 	}

@@ -59,11 +59,16 @@ func Lines(o Outcome, started int) []i18n.Text {
 		lines = append(lines, i18n.Textf("  %s %s", e.Path, e.Text(formatVirtualTime)))
 	}
 
-	if o.Visitor != nil && len(o.Effects) > 0 {
+	if o.Visitor != nil && (len(o.Effects) > 0 || o.interruptsUsers()) {
 		lines = append(lines, i18n.Textf("For users: %s.", o.Visitor))
 	}
 
 	return append(lines, o.Endings()...)
+}
+
+// interruptsUsers reports whether the change makes requests fail that succeed without it.
+func (o Outcome) interruptsUsers() bool {
+	return o.Visitor != nil && o.Visitor.Interrupted && o.Visitor.Reason != visit.Down
 }
 
 // Endings describes the final values of the scale rules, and the alerts.
@@ -84,7 +89,7 @@ func headline(o Outcome, started int) i18n.Text {
 	switch {
 	case o.Refused != "":
 		return i18n.Textf("It would be rejected: %s", o.Refused)
-	case len(o.Effects) == 0 && o.Alarms != nil:
+	case len(o.Effects) == 0 && (o.Alarms != nil || o.interruptsUsers()):
 		return "No instance changes."
 	case len(o.Effects) == 0:
 		return "It makes no difference."

@@ -51,6 +51,7 @@ const (
 	Comes                // it is new
 	Hears                // it stays started, and its update recipe runs because of the change
 	Moves                // its state changes in another way
+	Promoted             // it was a standby, and becomes the primary
 )
 
 // Effect is the effect of a change on an instance. Times are relative to the change.
@@ -85,6 +86,8 @@ func (e Effect) Text(span func(time.Duration) string) i18n.Text {
 			return i18n.Textf("is new, and %s", e.To)
 		}
 		return i18n.Textf("is new, started after %s", span(e.Back))
+	case Promoted:
+		return i18n.Textf("%s, after %s", e.Reason, span(e.Back))
 	case Hears:
 		if e.Restarts {
 			return i18n.Textf("restarts with changed imports after %s", span(e.Away))
@@ -174,6 +177,11 @@ func Try(without, with World, change []scenario.Step, guides ...func(*visitor.Vi
 		e, some := compareHistories(had[path], has[path])
 		if other, led := astray[path]; led && (!some || e.Kind == Hears) {
 			e = other
+			some = true
+		}
+
+		if promotion := has[path].lastPromotion(); promotion != nil && (!some || e.Kind == Hears || e.Kind == Misled) {
+			e = Effect{Kind: Promoted, To: has[path].state, Back: promotion.At, Reason: promotion.Words}
 			some = true
 		}
 
@@ -297,11 +305,12 @@ func refusalSince(t *trace.Trace, from int) i18n.Text {
 
 // instanceHistory is what has happened to an instance since a given trace entry.
 type instanceHistory struct {
-	exists  bool            // whether it exists at the end
-	state   lifecycle.State // its state at the end
-	moves   []trace.Entry
-	updates int
-	last    time.Duration // when something last happened to it
+	exists    bool            // whether it exists at the end
+	state     lifecycle.State // its state at the end
+	moves     []trace.Entry
+	updates   int
+	promotion *trace.Entry  // the last time that it became the primary, or nil
+	last      time.Duration // when something last happened to it
 }
 
 // historiesSince returns the history of each instance from the trace entry from onwards, keyed by path.
@@ -324,6 +333,10 @@ func historiesSince(w World, from int) map[string]*instanceHistory {
 		case e.Kind == trace.Recipe && e.From == lifecycle.Update.String() && e.To == trace.Began:
 			l := of(e.Path)
 			l.updates++
+			l.last = e.At
+		case e.Kind == trace.Note && e.To == trace.Promoted:
+			l := of(e.Path)
+			l.promotion = &e
 			l.last = e.At
 		}
 	}
@@ -401,6 +414,15 @@ func compareHistories(without, with *instanceHistory) (Effect, bool) {
 	}
 
 	return e, true
+}
+
+// lastPromotion returns the entry with which the instance last became the primary, or nil. l may be nil.
+func (l *instanceHistory) lastPromotion() *trace.Entry {
+	if l == nil {
+		return nil
+	}
+
+	return l.promotion
 }
 
 // lastReached returns when the instance last reached a state, or 0 if it never did.

@@ -80,6 +80,7 @@ var deterministic = []string{
 	"simulator/scenario",
 	"simulator/trace", "simulator/trace/recorded",
 	"simulator/visitor",
+	"simulator/failover",
 	"simulator/weak",
 	"simulator/whatif",
 }

@@ -19,7 +19,7 @@ const (
 		runtime/explain internal/codec/phrase runtime/operation `
 	world = language + machines + `
 		internal/parallel runtime/bus/memory runtime/fault simulator/profile simulator/scenario simulator/trace
-		simulator/property simulator/visitor simulator/whatif simulator runtime/probe runtime/api/planline
+		simulator/failover simulator/property simulator/visitor simulator/whatif simulator runtime/probe runtime/api/planline
 		runtime/api/visit runtime/plan/... `
 	weakPoints = " simulator/weak model/external runtime/target internal/retry internal/codec/javaprops "
 	values     = `
@@ -632,6 +632,7 @@ var mayReach = []importRule{
 	{"simulator/capacity/stored", "it reads the files of a project, and knows no deployment", world + weakPoints + `
 		simulator/capacity internal/gitfiles`},
 	{"simulator/explore", inMemory, world},
+	{"simulator/failover", inMemory, world},
 	{"simulator/fault", "it has only aliases, for the released import path", values + machines + "runtime/fault"},
 	{"simulator/player", "it runs scenarios against an interface that a deployment implements", world + `
 		internal/codec/javaprops runtime/api/feed runtime/plugin runtime/plugin/mock`},

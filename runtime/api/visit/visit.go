@@ -18,7 +18,7 @@ type Result struct {
 	SlowLink    bool     `json:"slowLink,omitempty"`  // requests only fail if a machine's link is slow
 	Path        string   `json:"path,omitempty"`      // the instance that is the main cause
 	Component   string   `json:"component,omitempty"` // the component of that instance
-	Reason      Reason   `json:"reason,omitempty"`    // what that instance does: restarts, stops or down
+	Reason      Reason   `json:"reason,omitempty"`    // what that instance does, such as restarts or stops
 
 	Unknown []string `json:"unknown,omitempty"` // without an interruption: stopped services whose callers are not known
 }
@@ -34,6 +34,9 @@ const (
 	Restarts Reason = "restarts"
 	Stops    Reason = "stops" // the instance does not come back
 	Down     Reason = "down"  // the instance was not serving at the start
+
+	FailsOver    Reason = "fails-over"    // the primary is lost, and a standby takes over
+	SwitchesOver Reason = "switches-over" // the primary is stopped, and hands over to a standby
 )
 
 // String returns the result in English.
@@ -54,6 +57,10 @@ func (r Result) Words() i18n.Text {
 		cause = i18n.Textf("%s stops", r.Component)
 	case Down:
 		cause = i18n.Textf("%s is down now", r.Component)
+	case FailsOver:
+		cause = i18n.Textf("%s fails over to a standby", r.Component)
+	case SwitchesOver:
+		cause = i18n.Textf("%s switches over to a standby", r.Component)
 	}
 
 	if r.SlowLink {

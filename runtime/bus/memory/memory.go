@@ -105,6 +105,19 @@ func (b *Broker) Publish(to message.Target, msg *message.Envelope) []Queue {
 	return routed
 }
 
+// PublishIf is like Publish, but leaves out the queues for which wants returns false.
+func (b *Broker) PublishIf(to message.Target, msg *message.Envelope, wants func(Queue) bool) (routed []Queue) {
+	for _, q := range b.bound[to] {
+		if wants(q) {
+			w := &b.queues[q-1]
+			w.messages = append(w.messages, Delivery{Msg: msg})
+			routed = append(routed, q)
+		}
+	}
+
+	return routed
+}
+
 // Take delivers the next message of a queue. It stays in the queue until Ack.
 func (b *Broker) Take(q Queue) (Delivery, bool) {
 	w := b.findQueue(q)
