@@ -347,7 +347,7 @@ func checkMachineReplaced(n Now, _ []string) bool {
 // processes or machines.
 func checkNoWeakPoint(n Now, a []string) (exists bool) {
 	for _, l := range n.Weak.Losses {
-		if l.Kind != weak.Server && slices.Contains(l.Services, a[0]) {
+		if !l.Kind.IsShared() && slices.Contains(l.Services, a[0]) {
 			if l.Weak() {
 				return false
 			}

@@ -61,7 +61,7 @@ func (a Application) Fixes(ctx context.Context, r *weak.Report) (list []weak.Fix
 
 // isCandidate reports whether a fix is worth simulating for a loss, and endangers no data.
 func (a Application) isCandidate(r *weak.Report, f weak.Fix, l weak.Loss) bool {
-	if f.Service != "" && (l.Kind == weak.Server || !slices.Contains(l.Services, f.Service)) {
+	if f.Service != "" && (l.Kind.IsShared() || !slices.Contains(l.Services, f.Service)) {
 		return false
 	}
 

@@ -76,8 +76,9 @@ func (s *Subject) Simulate(ctx context.Context, losses []Loss) ([]Loss, error) {
 
 // simulate is like Simulate, but also returns the names of the services at which requests enter.
 func (s *Subject) simulate(ctx context.Context, losses []Loss) (done []Loss, entries []string, err error) {
-	sim := lossSimulator{Subject: s, rules: simulator.Rules(s.App.Scripts), idle: map[string]*simulator.World{}}
-	if entries, err = sim.checkBaseline(ctx); err != nil {
+	sim := lossSimulator{Subject: s, rules: simulator.Rules(s.App.Scripts), idle: map[string]*testbed{}}
+	sim.idle[""] = s.newTestbed(ctx, nil)
+	if entries, err = s.checkBaseline(sim.idle[""]); err != nil {
 		return nil, nil, cmp.Or(ctx.Err(), err)
 	}
 
@@ -93,6 +94,7 @@ func (s *Subject) simulate(ctx context.Context, losses []Loss) (done []Loss, ent
 
 		l.Data = s.dataOf(l)
 		l.Guesses = s.guessesOf(l, entries)
+		l.Advice = s.adviceFor(l)
 		done = append(done, l)
 	}
 
@@ -104,7 +106,20 @@ func (s *Subject) simulate(ctx context.Context, losses []Loss) (done []Loss, ent
 type lossSimulator struct {
 	*Subject
 	rules []rule.Rule
-	idle  map[string]*simulator.World // the recovered worlds, keyed by the names of their accepted rules
+	idle  map[string]*testbed // the recovered worlds, keyed by the names of their accepted rules
+}
+
+// testbed is a world in which everything was started, with its visitor.
+type testbed struct {
+	*simulator.World
+	visitor *visitor.Visitor
+	visited int // the value of Reshapes when the visitor was created
+}
+
+// newTestbed deploys the application in a world with the given rules accepted, and adds a visitor.
+func (s *Subject) newTestbed(ctx context.Context, accepted []string) *testbed {
+	w := s.deploy(ctx, accepted)
+	return &testbed{World: w, visitor: s.Instruct(w.Visit()), visited: w.Reshapes()}
 }
 
 // deploy returns a world in which everything is started. It only contains the accepted rules, which may act.
@@ -135,8 +150,7 @@ func (s *Subject) deploy(ctx context.Context, accepted []string) *simulator.Worl
 }
 
 // checkBaseline verifies that the application runs without a fault, and returns the services at which requests enter.
-func (sim lossSimulator) checkBaseline(ctx context.Context) (entries []string, err error) {
-	w := sim.deploy(ctx, nil)
+func (s *Subject) checkBaseline(w *testbed) (entries []string, err error) {
 	for _, st := range w.Statuses() {
 		if st.State != lifecycle.DeployedStarted {
 			return nil, i18n.Errorf("%s does not start even without a fault; roboconf sim says why", st.Path)
@@ -144,9 +158,8 @@ func (sim lossSimulator) checkBaseline(ctx context.Context) (entries []string, e
 	}
 
 	entries = []string{}
-	sim.idle[""] = w
 
-	seen := sim.Instruct(w.Visit()).Result()
+	seen := w.visitor.Result()
 	if seen == nil {
 		return entries, nil
 	}
@@ -155,7 +168,7 @@ func (sim lossSimulator) checkBaseline(ctx context.Context) (entries []string, e
 	}
 
 	for _, at := range seen.Entries {
-		if service := sim.Services.At(at); service != nil && !slices.Contains(entries, service.Name) {
+		if service := s.Services.At(at); service != nil && !slices.Contains(entries, service.Name) {
 			entries = append(entries, service.Name)
 		}
 	}
@@ -172,7 +185,7 @@ func (sim lossSimulator) simulateLoss(ctx context.Context, l *Loss) (err error) 
 
 		// The manager is lost together with the server, and a silent host must be given up by a user before it is
 		// repaired.
-		if l.Kind == Server || (repairs && sim.hosting[l.Path] == onHost) {
+		if l.Kind == Server || (repairs && (l.Kind == Host || sim.hosting[l.Path] == onHost)) {
 			continue
 		}
 
@@ -203,10 +216,10 @@ func (sim lossSimulator) runLoss(ctx context.Context, l Loss, accepted []string)
 	w := sim.idle[key]
 	delete(sim.idle, key)
 	if w == nil {
-		w = sim.deploy(ctx, accepted)
+		w = sim.newTestbed(ctx, accepted)
 	}
 
-	v := sim.Instruct(w.Visit())
+	v := w.visitor
 
 	for _, at := range sim.faultTargets(l) {
 		f := fault.Fault(fault.Crash{Machine: at})
@@ -229,9 +242,10 @@ func (sim lossSimulator) runLoss(ctx context.Context, l Loss, accepted []string)
 	}
 
 	o := sim.Judge(l, v)
-	o.Stopped = sim.stoppedServices(w, l)
+	o.Stopped = sim.stoppedServices(w.World, l)
+	o.FailsOver = sim.hasFailedOver(w.World)
 
-	if l.Kind != Server && sim.restore(w, l) {
+	if !l.Kind.IsShared() && sim.restore(w, l) {
 		sim.idle[key] = w
 	}
 
@@ -240,7 +254,7 @@ func (sim lossSimulator) runLoss(ctx context.Context, l Loss, accepted []string)
 
 // restore undoes a loss, and returns true if the world is as good as new. That requires that no rules have run except
 // plain repairs, whose pauses and limits concern only one instance.
-func (sim lossSimulator) restore(w *simulator.World, l Loss) bool {
+func (sim lossSimulator) restore(w *testbed, l Loss) bool {
 	for _, ran := range w.Automation().Rules {
 		plain := func(r rule.Rule) bool { return r.Name.Text == ran.Name && r.SleepPeriod == 0 && r.TimeWindow < 0 }
 		if !ran.Last.IsZero() && (l.Kind == Process || !slices.Equal(ran.Commands, []string{rule.Repair}) ||
@@ -249,8 +263,9 @@ func (sim lossSimulator) restore(w *simulator.World, l Loss) bool {
 		}
 	}
 
-	down := func(st manager.Status) bool { return st.State != lifecycle.DeployedStarted }
-	if down(w.Status(l.Path)) {
+	w.PauseVisit()
+
+	if w.Status(l.Path).State != lifecycle.DeployedStarted {
 		if l.Kind == Process {
 			w.Do(manager.DeployAndStart{Path: l.Path})
 		} else if w.Break(fault.Heal{Machine: l.Path}) != nil {
@@ -259,31 +274,74 @@ func (sim lossSimulator) restore(w *simulator.World, l Loss) bool {
 		w.Settle(w.Now() + maxSimulatedTime)
 	}
 
-	return !slices.ContainsFunc(w.Statuses(), down) && !Seen(w.Visit()).Noticed()
+	w.ResetPrimaries()
+
+	if w.Reshapes() != w.visited {
+		w.visitor = sim.Instruct(w.Visit())
+		w.visited = w.Reshapes()
+	} else {
+		w.Revisit(l.Path)
+	}
+
+	return w.NotRunning() == nil && !Seen(w.visitor).Noticed()
 }
 
 // stoppedServices returns the services that have no running replica, not even one that a rule has added.
-func (sim lossSimulator) stoppedServices(w *simulator.World, l Loss) (names []string) {
-	works := map[string]bool{}
-	added := map[string]bool{}
-	for _, st := range w.Statuses() {
-		works[st.Path] = st.State == lifecycle.DeployedStarted && st.Unreachable == nil &&
-			(!l.Unwatched || st.Path != l.Path)
-		if works[st.Path] && sim.Services.At(st.Path) == nil {
-			added[st.Component] = true
-		}
+func (s *Subject) stoppedServices(w *simulator.World, l Loss) (names []string) {
+	down := w.NotRunning()
+	if l.Unwatched {
+		down = append(down, l.Path)
 	}
 
-	whole := func(c services.Copy) bool {
-		return works[c.Path] && !slices.ContainsFunc(c.Parts, func(at string) bool { return !works[at] })
+	var added []string
+	if w.Reshapes() > 0 {
+		down, added = s.addReshaped(w, down)
 	}
-	for _, s := range sim.Services.Services {
-		if !s.Job && !s.External && !added[s.Component] && !slices.ContainsFunc(s.Copies, whole) {
-			names = append(names, s.Name)
+
+	isDown := make(map[string]bool, len(down))
+	suspects := map[*services.Service]bool{}
+	for _, at := range down {
+		isDown[at] = true
+		suspects[s.Services.At(at)] = true
+	}
+
+	isWhole := func(c services.Copy) bool {
+		return !isDown[c.Path] && !slices.ContainsFunc(c.Parts, func(at string) bool { return isDown[at] })
+	}
+
+	stalled := stalledClusters(w)
+	for k := range s.Services.Services {
+		service := &s.Services.Services[k]
+		isStalled := service.Cluster != nil && slices.Contains(stalled, service.Cluster.Component)
+		hasNoReplica := suspects[service] && !slices.Contains(added, service.Component) &&
+			!slices.ContainsFunc(service.Copies, isWhole)
+
+		if isStalled || (hasNoReplica && !service.Job && !service.External) {
+			names = append(names, service.Name)
 		}
 	}
 
 	return names
+}
+
+// addReshaped returns down with the declared instances that rules have removed, and the components of the running
+// instances that they have added.
+func (s *Subject) addReshaped(w *simulator.World, down []string) (allDown, added []string) {
+	exists := map[string]bool{}
+	for at, i := range model.Walk(w.Instances()) {
+		exists[at] = true
+		if s.Services.At(at) == nil && !slices.Contains(down, at) && !slices.Contains(added, i.Component) {
+			added = append(added, i.Component)
+		}
+	}
+
+	for at := range model.Walk(s.App.Instances) {
+		if !exists[at] {
+			down = append(down, at)
+		}
+	}
+
+	return down, added
 }
 
 // Seen returns what a visitor, which is a simulated HTTP client, has noticed so far.

@@ -49,7 +49,7 @@ func (s *Subject) findStores(files fs.FS, r *load.Result, disposable []string) {
 	g := s.App.Graph
 	stateful := s.simOptions.Stateful(s.App)
 	for _, service := range s.Services.Services {
-		if service.Job || service.External {
+		if service.Job || service.External || service.Elects { // a quorum only has data about the election
 			continue
 		}
 
@@ -94,6 +94,11 @@ func (s *Subject) findStores(files fs.FS, r *load.Result, disposable []string) {
 					st.volume = !bare
 					st.guessed = st.guessed || bare
 				}
+			}
+
+			if service.Cluster != nil && service.Cluster.SharesData() {
+				writes = true
+				st.guessed = false
 			}
 
 			st.unsaved, st.unsavedGuessed = s.unsavedOf(files, r, c)
@@ -197,6 +202,8 @@ func (s *Subject) HasBareData(service services.Service) bool {
 func (s *Subject) dataOf(l Loss) (list []Data) {
 	for _, name := range l.Services {
 		copies := s.Services.Named(name).Copies
+		clusterFate := fateInCluster(l, s.Services.Named(name).Cluster)
+
 		for _, c := range copies {
 			st, ok := s.stores[c.Path]
 			if !ok || st.disposable || !l.affects(c) {
@@ -205,6 +212,8 @@ func (s *Subject) dataOf(l Loss) (list []Data) {
 
 			d := Data{Service: name, Fate: Lost, Guessed: st.guessed}
 			switch {
+			case clusterFate != "":
+				d.Fate = clusterFate
 			case l.Kind == Server && s.backupInterval > 0 && !s.NoBackupYet && (st.volume || s.usesDataDir(name)):
 				d.Fate = SinceBackup
 			case l.Kind == Process, l.Kind == Machine && st.volume && s.hosting[c.Machine] != onHost:
@@ -231,5 +240,14 @@ func (s *Subject) usesDataDir(service string) bool {
 
 // affects reports whether a loss includes a replica, or a part of it.
 func (l Loss) affects(c services.Copy) bool {
-	return l.Kind == Server || model.Within(c.Path, l.Path) || slices.Contains(c.Parts, l.Path)
+	return l.includes(c.Path) || slices.Contains(c.Parts, l.Path)
+}
+
+// includes reports whether the instance at a path is the part that is lost, or runs on it.
+func (l Loss) includes(path string) bool {
+	if l.Kind == Host {
+		return slices.ContainsFunc(l.Machines, func(machine string) bool { return model.Within(path, machine) })
+	}
+
+	return l.Kind == Server || model.Within(path, l.Path)
 }

@@ -5,6 +5,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/services"
 )
@@ -17,9 +18,11 @@ func (s *Subject) Losses() (list []Loss) {
 		parent, inside string
 		declared       string
 		hosting        hosting
+		role           Role
 	}
 
 	first := map[likeness]int{}
+	titles := map[i18n.Text]bool{}
 	for at, i := range model.Walk(s.App.Instances) {
 		if !s.isMachine(i) {
 			continue
@@ -27,14 +30,21 @@ func (s *Subject) Losses() (list []Loss) {
 
 		declared, _ := json.Marshal([]any{i.Component, i.Data, i.Overrides, i.Children}) // plain values
 		for _, l := range append(s.processLosses(at), Loss{Kind: Machine, Path: at, Name: at}) {
-			like := likeness{l.Kind, model.Parent(at), l.Path[len(at):], string(declared), s.hosting[at]}
+			if role, service := s.roleAt(l.Path); role != "" {
+				l.Role = role
+				l.Name = service
+			}
+
+			like := likeness{l.Kind, model.Parent(at), l.Path[len(at):], string(declared), s.hosting[at], l.Role}
 			if k, known := first[like]; known {
 				list[k].Alike = append(list[k].Alike, l.Path)
 				continue
 			}
 
-			if slices.ContainsFunc(list, func(other Loss) bool { return other.Name == l.Name }) {
+			if title := l.Title(); titles[title] {
 				l.Name = l.Path
+			} else {
+				titles[title] = true
 			}
 
 			first[like] = len(list)
@@ -42,8 +52,8 @@ func (s *Subject) Losses() (list []Loss) {
 		}
 	}
 
-	if len(s.hosting) == 0 && list != nil {
-		list = append(list, Loss{Kind: Server})
+	if list != nil {
+		list = append(list, s.hostLosses()...)
 	}
 
 	for k, l := range list {
@@ -53,6 +63,8 @@ func (s *Subject) Losses() (list []Loss) {
 				list[k].Services = append(list[k].Services, service.Name)
 			}
 		}
+
+		list[k].Clusters = s.sharedClusters(list[k])
 	}
 
 	return list
@@ -107,6 +119,8 @@ func (s *Subject) faultTargets(l Loss) (paths []string) {
 		for _, root := range s.App.Instances {
 			paths = append(paths, "/"+root.Name)
 		}
+	} else if l.Kind == Host {
+		paths = l.Machines
 	} else if !l.Unwatched {
 		paths = append(paths, l.Path)
 	}
@@ -131,6 +145,7 @@ func (s *Subject) guessesOf(l Loss, entries []string) (list []Guess) {
 		list = append(list, GuessHost)
 	case l.Noticed():
 		list = append(list, GuessNeeded)
+	case l.Visitors == Unnoticed && s.clustersOf(l) != nil: // the other members serve
 	case l.Visitors == Unnoticed && slices.ContainsFunc(l.Services, runs):
 		list = append(list, GuessUnneeded)
 	}
@@ -143,6 +158,9 @@ func (s *Subject) guessesOf(l Loss, entries []string) (list []Guess) {
 	}
 	if l.Loses(Replicated) {
 		list = append(list, GuessReplicas)
+	}
+	if s.isPlacementGuessed(l) {
+		list = append(list, GuessPlacement)
 	}
 
 	return list

@@ -15,8 +15,13 @@ func (l Loss) Prediction(aboutData bool) i18n.Text {
 	}
 
 	text := i18n.Textf("If it crashed, %s", effect)
-	if l.Kind == Machine {
+	switch {
+	case l.Kind == Machine && l.Role == Primary:
+		text = i18n.Textf("If the machine of its primary were lost, %s", effect)
+	case l.Kind == Machine:
 		text = i18n.Textf("If its machine were lost, %s", effect)
+	case l.Role == Primary:
+		text = i18n.Textf("If its primary crashed, %s", effect)
 	}
 
 	if isGuess {
@@ -55,7 +60,7 @@ func (l Loss) predictedDataLoss() (text i18n.Text, isGuess bool) {
 		return i18n.Textf("the data of %s would be gone", l.Data[at].Service), l.Data[at].Guessed
 	}
 
-	isRecent := func(d Data) bool { return d.Fate == SinceSave }
+	isRecent := func(d Data) bool { return d.Fate == SinceSave || d.Fate == SinceReplication }
 	if at := slices.IndexFunc(l.Data, isRecent); at >= 0 {
 		return i18n.Textf("recent writes to %s would be gone", l.Data[at].Service), l.Data[at].Guessed
 	}

@@ -33,7 +33,11 @@ const (
 	Process Kind = "process"
 	Machine Kind = "machine" // the machine stops, and only a rule or a cluster brings it back
 	Server  Kind = "server"  // the single host of all machines and of the manager, with its disk
+	Host    Kind = "host"    // a computer on which some of the machines run, with its disk
 )
+
+// IsShared reports whether the part carries several machines, so that its loss is not that of one service.
+func (k Kind) IsShared() bool { return k == Server || k == Host }
 
 // Loss is the failure of one part of an application, together with its consequences.
 type Loss struct {
@@ -42,6 +46,12 @@ type Loss struct {
 	Alike    []string `json:"alike,omitempty"` // the paths of equal replicas, whose loss has the same result
 	Name     string   `json:"name,omitempty"`  // the name that users see
 	Services []string `json:"services"`        // the services that it affects directly
+	// Machines are the paths of the machines on a Host.
+	Machines []string `json:"machines,omitempty"`
+	// Role is set if the part is a member of a cluster with a primary, or its machine.
+	Role Role `json:"role,omitempty"`
+	// Clusters are the services that have several members, and lose all of them.
+	Clusters []string `json:"clusters,omitempty"`
 	// Unwatched means that a script has started the process. No agent notices when it exits, and no fault can kill it.
 	Unwatched bool `json:"unwatched,omitempty"`
 	Outcome
@@ -49,6 +59,7 @@ type Loss struct {
 	OnceAccepted *Outcome `json:"onceAccepted,omitempty"`
 	Data         []Data   `json:"data,omitempty"`
 	Guesses      []Guess  `json:"guesses,omitempty"`
+	Advice       Advice   `json:"advice,omitempty"` // what a user can do if there is no fix
 }
 
 // Impact is what visitors notice of a loss.
@@ -65,12 +76,13 @@ const (
 
 // Outcome is the result of simulating a loss.
 type Outcome struct {
-	Visitors Impact   `json:"visitors"`
-	Seconds  float64  `json:"seconds,omitempty"`  // how long requests fail, counted from the fault
-	Lasting  bool     `json:"lasting,omitempty"`  // requests keep failing until a user intervenes
-	Rerouted bool     `json:"rerouted,omitempty"` // a load balancer has sent requests to another replica
-	Stopped  []string `json:"stopped,omitempty"`  // the services without a running replica until a user intervenes
-	Split    bool     `json:"split,omitempty"`    // consumers switch to a server that has different data
+	Visitors  Impact   `json:"visitors"`
+	Seconds   float64  `json:"seconds,omitempty"`   // how long requests fail, counted from the fault
+	Lasting   bool     `json:"lasting,omitempty"`   // requests keep failing until a user intervenes
+	Rerouted  bool     `json:"rerouted,omitempty"`  // a load balancer has sent requests to another replica
+	Stopped   []string `json:"stopped,omitempty"`   // the services without a running replica until a user intervenes
+	Split     bool     `json:"split,omitempty"`     // consumers switch to a server that has different data
+	FailsOver bool     `json:"failsOver,omitempty"` // a standby has become the primary
 }
 
 // Noticed reports whether requests fail.
@@ -103,6 +115,9 @@ const (
 	SinceSave   Fate = "since-save"   // what the server had only in memory is lost
 	SinceBackup Fate = "since-backup" // the changes since the last backup are lost
 	Lost        Fate = "lost"
+
+	OnMembers        Fate = "on-members"        // the other members of its cluster have them
+	SinceReplication Fate = "since-replication" // the writes that had not reached a standby are lost
 )
 
 // Data is what a loss does to the data of a service.
@@ -125,13 +140,18 @@ func (l Loss) Loses(f Fate) bool {
 }
 
 // Weak reports whether a loss is a weak point.
-func (l Loss) Weak() bool { return l.harmLevel() > 0 || l.Loses(Lost) || l.Loses(SinceSave) }
+func (l Loss) Weak() bool { return l.harmLevel() > 0 || l.Loses(Lost) || l.LosesRecentWrites() }
+
+// LosesRecentWrites reports whether a server loses writes that it has acknowledged, but keeps its older data.
+func (l Loss) LosesRecentWrites() bool { return l.Loses(SinceSave) || l.Loses(SinceReplication) }
 
 // Severe reports whether a loss makes requests fail until a user intervenes, splits data, or destroys data.
 func (l Loss) Severe() bool { return l.Lasting || l.Split || l.Loses(Lost) }
 
 // Same reports whether two losses concern the same part.
-func (l Loss) Same(other Loss) bool { return l.Kind == other.Kind && l.Path == other.Path }
+func (l Loss) Same(other Loss) bool {
+	return l.Kind == other.Kind && l.Path == other.Path && (l.Kind != Host || l.Name == other.Name)
+}
 
 // Better reports whether a loss does less harm than another one, now or once the rules are accepted.
 func (l Loss) Better(than Loss) bool {
@@ -173,6 +193,7 @@ const (
 	GuessUnsaved   Guess = "unsaved"   // settings outside of the model do not make a server save each write
 	GuessStateless Guess = "stateless" // the other services have no data
 	GuessReplicas  Guess = "replicas"  // copies that know each other have the same data
+	GuessPlacement Guess = "placement" // machines get their hosts as in a first deployment
 )
 
 // Capacity describes the highest load at which a scale rule can keep its quantity at the target.

@@ -3,7 +3,6 @@ package weak
 import (
 	"slices"
 
-	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/services"
 )
 
@@ -25,11 +24,10 @@ func (s *Subject) findSplits(disposable []string) {
 
 // splitsData reports whether a loss makes consumers switch to a server with different data.
 func (s *Subject) splitsData(l Loss) bool {
-	isLost := func(path string) bool { return l.Kind == Server || model.Within(path, l.Path) }
-	survives := func(path string) bool { return !isLost(path) }
+	survives := func(path string) bool { return !l.includes(path) }
 
 	return slices.ContainsFunc(s.splits, func(paths []string) bool {
-		return slices.ContainsFunc(paths, isLost) && slices.ContainsFunc(paths, survives)
+		return slices.ContainsFunc(paths, l.includes) && slices.ContainsFunc(paths, survives)
 	})
 }
 

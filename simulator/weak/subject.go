@@ -72,8 +72,10 @@ type Subject struct {
 	OneServer bool
 
 	simOptions     simulator.Options
-	profileText    string               // the text of the profile
-	hosting        map[string]hosting   // by the path of the machine
+	profileText    string             // the text of the profile
+	hosting        map[string]hosting // by the path of the machine
+	sharedHosts    []sharedHost
+	onOneServer    bool                 // all machines share one server with the manager
 	stores         map[string]dataStore // by the path of the replica
 	splits         [][]string           // see findSplits
 	balancers      []string
@@ -103,8 +105,8 @@ func Read(files fs.FS, r *load.Result, o Options) (*Subject, error) {
 		return nil, err
 	}
 
-	s := &Subject{Options: o, App: r.App, balancers: Balancers(files, r)}
-	s.simOptions = simulator.Options{Seed: o.Seed, Limits: o.Limits, Targets: defaultTargets(files, r)}
+	s := &Subject{Options: o, App: r.App, balancers: Balancers(files, r), onOneServer: true}
+	s.simOptions = simulator.Options{Seed: o.Seed, Limits: o.Limits, Targets: defaultTargets(files, r), SkipsRepeats: true}
 
 	var err error
 	s.profileText = readText(files, check.ProfileFile)
@@ -137,7 +139,7 @@ func (s *Subject) Digest() [sha256.Size]byte {
 	return sha256.Sum256(fmt.Appendln(declared, s.Options, s.App.Descriptor.Name, s.App.Scripts, s.App.Traits,
 		s.OneServer, s.simOptions.Heals, s.simOptions.Targets, s.profileText, s.hosting,
 		s.stores, s.balancers, s.backupInterval, s.unconnected,
-		s.splits))
+		s.splits, s.sharedHosts, s.onOneServer))
 }
 
 // readText returns the text of a file, or "" if it cannot be read. roboconf check reports such a file.
@@ -233,7 +235,7 @@ func (s *Subject) readEnvironment(files fs.FS) (disposable []string, err error) 
 	return targetkeys.Items(e.Map[config.KeyDisposable]), err
 }
 
-// readTargets fills s.hosting from the targets of an environment. Only an environment of containers heals.
+// readTargets finds where the machines of an environment run, from its targets. Only an environment of containers heals.
 func (s *Subject) readTargets(files fs.FS, e config.Environment) error {
 	all := map[string]string{}
 	for _, element := range slices.Sorted(maps.Keys(e.Targets)) {
@@ -245,12 +247,16 @@ func (s *Subject) readTargets(files fs.FS, e config.Environment) error {
 	}
 
 	s.hosting = map[string]hosting{}
+	hosts := hostIndex{}
+	var requests []hostRequest
+
 	for at, i := range model.Walk(s.App.Instances) {
 		if !s.isMachine(i) {
 			continue
 		}
 
-		handler, _ := targetkeys.Find(target.For(all, at, i.Component)["handler"])
+		keys := target.For(all, at, i.Component)
+		handler, _ := targetkeys.Find(keys["handler"])
 		s.simOptions.Heals = s.simOptions.Heals && handler.Name == "docker"
 
 		switch {
@@ -260,8 +266,15 @@ func (s *Subject) readTargets(files fs.FS, e config.Environment) error {
 			s.hosting[at] = inCloud
 		case handler.Name == "embedded":
 			s.hosting[at] = onHost
+			requests = append(requests, newHostRequest(at, i, keys))
+		default:
+			hosts.add(cmp.Or(keys[keyEndpoint], localEngine), at, false)
 		}
 	}
+
+	s.onOneServer = len(s.hosting) == 0 && len(hosts) <= 1
+	hosts.place(requests)
+	s.sharedHosts = hosts.shared()
 
 	return nil
 }

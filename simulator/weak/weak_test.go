@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"math"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -147,6 +148,41 @@ func TestEarlierLossesChangeNoResult(t *testing.T) {
 	}
 }
 
+func TestSkippedRepeatsChangeNoResult(t *testing.T) {
+	subjects := []*Subject{
+		shop(t, Options{}, append(tree(12), repair)...),
+		shop(t, Options{Accepted: []string{"repair"}}, repair, twoWebs),
+		shop(t, Options{}, on("swarm", "")...),
+		shop(t, Options{}, on("docker", "")...),
+		shop(t, Options{}, cluster(3)...),
+	}
+	for _, sample := range []string{"lamp", "iot", "openpaas", "replicas", "stream"} {
+		subjects = append(subjects, read(t, os.DirFS("../../samples/"+sample), Options{}))
+	}
+
+	for _, s := range subjects {
+		complete := *s
+		complete.simOptions.SkipsRepeats = false
+		all := analyze(t, &complete).Losses
+
+		for k, l := range analyze(t, s).Losses {
+			// A fault falls on another moment between two heartbeats.
+			want := all[k]
+			isClose := math.Abs(want.Seconds-l.Seconds) <= 5
+			want.Seconds = l.Seconds
+
+			if want.OnceAccepted != nil && l.OnceAccepted != nil {
+				isClose = isClose && math.Abs(want.OnceAccepted.Seconds-l.OnceAccepted.Seconds) <= 5
+				want.OnceAccepted.Seconds = l.OnceAccepted.Seconds
+			}
+
+			if !isClose || !reflect.DeepEqual(l, want) {
+				t.Errorf("%+v, but with all messages %+v", l, all[k])
+			}
+		}
+	}
+}
+
 func TestEntryWithoutPortIsAGuess(t *testing.T) {
 	guesses := func(edits ...edit) []Guess { return analyze(t, shop(t, Options{}, edits...)).Guesses }
 	if slices.Contains(guesses(), GuessEntry) ||
@@ -215,14 +251,17 @@ func TestPlaySparesData(t *testing.T) {
 	}
 }
 
-// Sixteen more services, each on its machine, form a tree below the web process. All use the database.
-func BenchmarkTwentyServices(b *testing.B) {
+// tree returns the edits that give the shop a number of services, each on its machine. The new ones form a binary tree
+// below the web process. All use the database.
+func tree(services int) []edit {
 	const graph = "graph/main.graph"
+	added := services - 4
+
 	edits := []edit{twoWebs, volume, {graph, "imports: Db.ip", "imports: S1.ip, Db.ip"}}
-	for n := 1; n <= 16; n++ {
+	for n := 1; n <= added; n++ {
 		name := fmt.Sprint("S", n)
 		imports := "Db.ip"
-		for k := 2 * n; k <= min(2*n+1, 16); k++ {
+		for k := 2 * n; k <= min(2*n+1, added); k++ {
 			imports += fmt.Sprintf(", S%d.ip", k)
 		}
 
@@ -234,14 +273,5 @@ func BenchmarkTwentyServices(b *testing.B) {
 			edit{"graph/" + name + "/recipe.properties", "", "run = serve"})
 	}
 
-	for k, name := range []string{"plain", "with a repair rule"} {
-		s := shop(b, Options{}, append(edits, []edit{repair}[:k]...)...)
-		b.Run(name, func(b *testing.B) {
-			for b.Loop() {
-				if r := analyze(b, s); len(r.Losses) != 41 {
-					b.Fatal(len(r.Losses))
-				}
-			}
-		})
-	}
+	return edits
 }

@@ -23,15 +23,25 @@ func Span(seconds float64) string {
 
 // Title returns the name of the part that is lost.
 func (l Loss) Title() i18n.Text {
-	title := i18n.Textf("process %s", l.Name)
+	name := i18n.Raw(l.Name)
+	switch l.Role {
+	case Primary:
+		name = i18n.Textf("%s (primary)", l.Name)
+	case Standby:
+		name = i18n.Textf("%s (standby)", l.Name)
+	}
+
+	title := i18n.Textf("process %s", name)
 	switch l.Kind {
 	case Server:
 		return "the whole server"
+	case Host:
+		return i18n.Textf("host %s", l.Name)
 	case Machine:
-		title = i18n.Textf("machine %s", l.Name)
+		title = i18n.Textf("machine %s", name)
 	}
 
-	if l.Alike != nil {
+	if l.Alike != nil && l.Role == "" {
 		return i18n.Textf("%s, 1 of %d", title, len(l.Alike)+1)
 	}
 
@@ -88,7 +98,7 @@ func (l Loss) DataWords() i18n.Text {
 	for _, d := range l.Data {
 		if d.Fate == Lost || d.Unsaved == RedisNoDumps {
 			lost = append(lost, markIfGuessed(i18n.Raw(d.Service), d.Guessed))
-		} else if d.Fate == SinceSave {
+		} else if d.Fate == SinceSave || d.Fate == SinceReplication {
 			recent = append(recent, markIfGuessed(i18n.Raw(d.Service), d.Guessed))
 		}
 	}
@@ -102,6 +112,10 @@ func (l Loss) DataWords() i18n.Text {
 		return "data of the last backup"
 	case l.Loses(Replicated):
 		return markIfGuessed("data on other replicas", true)
+	case l.Loses(OnMembers) && l.Role == Primary:
+		return "data on the standbys"
+	case l.Loses(OnMembers):
+		return "data on the other members"
 	case l.Kind == Machine && l.Data != nil && !l.Split:
 		return markIfGuessed("data kept on a volume", slices.Contains(l.Guesses, GuessData))
 	}
@@ -149,6 +163,13 @@ func (r *Report) Notes(l Loss) (lines []i18n.Text) {
 		lines = append(lines, "other replicas serve; its open requests fail, a few others wait")
 	}
 
+	if l.Kind == Host {
+		lines = append(lines, i18n.Textf("these machines share it: %s", strings.Join(l.Machines, ", ")))
+	}
+	for _, name := range l.Clusters {
+		lines = append(lines, i18n.Textf("all members of %s run on it, so none is left to take over", name))
+	}
+
 	if l.Kind == Server && l.Data != nil {
 		lines = append(lines, r.backupWords(l))
 	}
@@ -191,6 +212,8 @@ func (r *Report) Explain(g Guess) i18n.Text {
 		return "settings outside of the model are not read; by default, the server does not save each write"
 	case GuessReplicas:
 		return "replicas that import from each other have the same data"
+	case GuessPlacement:
+		return "machines get the hosts of a first deployment; embedded.host chooses them"
 	}
 
 	return "name, image or recipe suggest that the service has data"

@@ -143,8 +143,12 @@ func (p *Pane) lossDetails(l weak.Loss) (list []remark) {
 			add(theme.Text, g.Words())
 		}
 		add(theme.Muted, fix.Cautions()...)
-	} else if l.Weak() && !p.state.Fixing && l.OnceAccepted == nil {
+	} else if l.Weak() && !p.state.Fixing && l.OnceAccepted == nil && l.Advice == "" {
 		add(theme.Muted, p.state.FixOff(nil))
+	}
+
+	if advice := r.AdviceFor(l); advice != "" && !p.state.Fixing {
+		add(theme.Text, advice.Words())
 	}
 
 	for _, g := range l.Guesses {

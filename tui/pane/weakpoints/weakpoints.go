@@ -180,7 +180,7 @@ func (s State) Of(service string) (l weak.Loss, fix *weak.Fix, ok bool) {
 	}
 
 	concerns := func(l weak.Loss) bool {
-		return l.Kind != weak.Server && l.Weak() && slices.Contains(l.Services, service)
+		return !l.Kind.IsShared() && l.Weak() && slices.Contains(l.Services, service)
 	}
 	for k, f := range s.Report.Fixes {
 		for _, g := range f.Gains {
@@ -209,7 +209,7 @@ func (s State) Marks() pane.Marks {
 	}
 
 	for _, l := range s.Report.Losses {
-		if l.Kind == weak.Server || !l.Weak() {
+		if l.Kind.IsShared() || !l.Weak() {
 			continue
 		}
 
@@ -228,7 +228,7 @@ func (s State) Marks() pane.Marks {
 // markText returns the sentence that explains the mark of a service.
 func (s State) markText(service string) i18n.Text {
 	l, fix, _ := s.Of(service)
-	aboutData := l.Loses(weak.Lost) || (l.Loses(weak.SinceSave) && fix == nil)
+	aboutData := l.Loses(weak.Lost) || (l.LosesRecentWrites() && fix == nil)
 	text := l.Prediction(aboutData)
 
 	if fix == nil && l.Visitors == weak.Unknown {

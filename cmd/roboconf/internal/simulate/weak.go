@@ -258,6 +258,11 @@ func (p *page) addReport(r *weak.Report) {
 		p.addFix(f)
 	}
 
+	if unfixed := r.Unfixed(); unfixed != nil {
+		p.addParagraph("No fix removes these. What you can do:")
+		p.addLines(2, unfixed...)
+	}
+
 	slices.Sort(guesses)
 	if len(guesses) > 0 {
 		p.addParagraph("Guesses:")
