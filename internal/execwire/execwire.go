@@ -20,6 +20,10 @@ const Link = "session/roboconf"
 // Program is the absolute path of Link in a container. Platforms whose agents have another folder replace it.
 const Program = "/var/lib/roboconf-agent/" + Link
 
+// Subcommand makes the program roboconf run as an agent. The program roboconf-agent ignores it before the flag of a
+// helper.
+const Subcommand = "__agent"
+
 // Flag makes the agent's binary run as the helper. Its number is the version of the protocol.
 const Flag = "--session-1"
 
@@ -54,7 +58,7 @@ type Request struct {
 // Command returns the command that starts the helper. Its second word is needed where the agent is the roboconf binary
 // itself.
 func (r Request) Command() []string {
-	start := []string{Program, "__agent", Flag}
+	start := []string{Program, Subcommand, Flag}
 	if r.Options.IsZero() {
 		return slices.Concat(start, []string{string(r.Mode), r.Path}, r.Args)
 	}

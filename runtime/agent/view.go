@@ -1,6 +1,8 @@
 package agent
 
 import (
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -94,6 +96,20 @@ func (a *Agent) ViewOf(path string) View {
 		return a.buildView(i)
 	}
 	return View{}
+}
+
+// ExportedPorts returns the ports that the instances of the machine export, whether they are started or not.
+func (a *Agent) ExportedPorts() (ports []uint16) {
+	for _, i := range a.order {
+		for _, v := range a.effectiveExports(i) {
+			port, err := strconv.ParseUint(v.Value.Text, 10, 16)
+			if err == nil && strings.HasSuffix(strings.ToLower(v.Name), "port") {
+				ports = append(ports, uint16(port))
+			}
+		}
+	}
+
+	return ports
 }
 
 // buildView returns the data for a recipe of instance i.

@@ -119,6 +119,9 @@ type Config struct {
 	// Sessions lets roboconf exec and roboconf forward reach the instances. It requires the running executable to be
 	// the program of package launch.
 	Sessions bool
+	// Balancer is the command that runs balancing.Serve, without its folder. If it is nil, each replica of a service
+	// stays an import of its own.
+	Balancer []string
 	// NoSync skips fsync. It is meant for many agents in one process.
 	NoSync bool
 	// Log is the logger. If it is nil, nothing is logged.
@@ -312,6 +315,7 @@ func openHandler(c Config) (*effectHandler, journal.Recovered, error) {
 	h.probes = &probeRunner{taskQueue: newTaskQueue(), h: h}
 	h.loop = eventloop.New(h.machine, h, eventloop.Options{Start: a.Start})
 	h.services = h.newSupervisor()
+	h.balancer = h.newBalancer()
 
 	return h, recovered, nil
 }
@@ -351,7 +355,7 @@ func (h *effectHandler) serve(ctx context.Context, recovered journal.Recovered) 
 		if errors.Is(context.Cause(ctx), ErrHandover) && !h.released {
 			h.cfg.Handover.keepServices(h.services)
 		}
-		err = errors.Join(err, h.services.Close(h.released), h.shutDown())
+		err = errors.Join(err, h.services.Close(h.released), h.balancer.Close(h.released), h.shutDown())
 	}()
 
 	defer h.serveSessions()()
@@ -383,6 +387,7 @@ func (h *effectHandler) serve(ctx context.Context, recovered journal.Recovered) 
 		h.wg.Go(func() { h.watchConflicts(work) })
 	}
 
+	h.wg.Go(func() { h.balancer.Run(work) })
 	h.wg.Go(func() { h.disk.run(work) })
 	h.wg.Go(func() { h.probes.run(work) })
 	h.wg.Go(func() { h.serveUsage(work) })

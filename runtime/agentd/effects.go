@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/agent"
+	"github.com/roboconf/workbench/runtime/agentd/balancing"
 	"github.com/roboconf/workbench/runtime/agentd/journal"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/eventloop"
@@ -74,6 +75,7 @@ type effectHandler struct {
 	disk     *taskQueue // reads and writes files
 	probes   *probeRunner
 	services plugin.Supervisor
+	balancer *balancing.Keeper
 	setup    setupState
 	secrets  secretClient
 }
@@ -146,6 +148,7 @@ func (h *effectHandler) Record(steps []eventloop.Step) error {
 	}
 
 	h.machine.counts = h.machine.counts[:0]
+	h.balancer.Follow(h.machine.agent.ViewOf)
 
 	if err := h.journal.Record(h.steps, h.earlyUpdate(steps)); err != nil {
 		return err

@@ -64,7 +64,14 @@ func (h *effectHandler) execContext(ctx context.Context, path string) (none serv
 		return none, err
 	}
 
-	return supervisor.ExecContext(h.newCall(r))
+	if err := h.balancer.Open(ctx, &r.View); err != nil {
+		return none, err
+	}
+
+	execCtx, err := supervisor.ExecContext(h.newCall(r))
+	execCtx.Pools = h.balancer.PoolsOf(path)
+
+	return execCtx, err
 }
 
 // refreshPatience is how long a command waits for a running recipe, if the agent already has values for its secrets.

@@ -32,6 +32,7 @@ func (h *effectHandler) submitRecipe(r agent.Run) {
 	}
 
 	h.lastStartedID = r.ID
+	h.reservePorts(&r.View)
 
 	h.mu.Lock()
 	h.runningID = r.ID
@@ -150,6 +151,10 @@ func (h *effectHandler) runRecipe(ctx context.Context, r agent.Run) plugin.Resul
 		defer h.dropSecrets(r.View.Path, unused)
 	}
 
+	if err := h.openBalancer(ctx, r); err != nil {
+		return plugin.ResultOf(err)
+	}
+
 	c := h.newCall(r)
 	c.Output = out.addLine
 	if err := h.writeFiles(ctx, p, c, r); err != nil || r.CopyOnly {
@@ -160,7 +165,7 @@ func (h *effectHandler) runRecipe(ctx context.Context, r agent.Run) plugin.Resul
 		return plugin.ResultOf(i18n.Errorf("share the written files with %s: %w", r.View.Data[model.SurgeOf], err))
 	}
 
-	result := h.callPlugin(ctx, p, c, r)
+	result := h.callUnlessApplied(ctx, p, c, r)
 	if r.Op == lifecycle.Undeploy && !result.Failed() {
 		for _, place := range r.Remove {
 			dir := files.Dir(h.cfg.Dir, place.Installer, place.Path)
@@ -168,6 +173,7 @@ func (h *effectHandler) runRecipe(ctx context.Context, r agent.Run) plugin.Resul
 				return plugin.ResultOf(err)
 			}
 			h.dropSecrets(place.Path, h.secrets.store.usedBy(place.Path))
+			h.balancer.Release(place.Path)
 		}
 	}
 
@@ -195,12 +201,12 @@ func (h *effectHandler) shareFiles(c *plugin.Call) error {
 	return nil
 }
 
-// newCall returns the plugin call for a recipe, with the values of its secrets filled in. The caller sets the functions
-// that receive the output.
+// newCall returns the plugin call for a recipe, with its replicas folded and the values of its secrets filled in. The
+// caller sets the functions that receive the output.
 func (h *effectHandler) newCall(r agent.Run) *plugin.Call {
 	c := &h.cfg
 	path := r.View.Path
-	r = replaceSecrets(c.App, r, h.secrets.store.lookupValue)
+	r = replaceSecrets(c.App, h.balancer.Fold(r), h.secrets.store.lookupValue)
 
 	dataOf := path
 	if r.Op != lifecycle.Undeploy { // The undeploy script may delete the data.

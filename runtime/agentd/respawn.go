@@ -50,6 +50,10 @@ func (h *effectHandler) restartService(ctx context.Context, v agent.View) plugin
 		return plugin.Fail("it can only start after the running recipe")
 	}
 
+	if err := h.openBalancer(ctx, r); err != nil {
+		return plugin.ResultOf(err)
+	}
+
 	c := h.newCall(r)
 	c.Group = "" // The process group file belongs to the running recipe.
 	return h.callPlugin(ctx, p, c, r)

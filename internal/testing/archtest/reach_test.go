@@ -367,6 +367,8 @@ var mayReach = []importRule{
 	{"runtime/agentd/agentdtest", "it runs an agent for tests", values + probing + `
 		runtime/agentd runtime/fsm runtime/agent runtime/eventloop runtime/bus runtime/bus/...
 		runtime/target/userdata runtime/plugin/... runtime/agentd/... internal/testing/wait github.com/rabbitmq/amqp091-go`},
+	{"runtime/agentd/balancing", "it runs the load balancer for the imports of the agent", values + `
+		runtime/fsm runtime/agent runtime/plugin runtime/plugin/...`},
 	{"runtime/agentd/dbscan", leaf, ""},
 	{"runtime/agentd/journal", "the journal knows the agent's state machine, but no brokers or recipes", values + `
 		runtime/fsm runtime/agent`},

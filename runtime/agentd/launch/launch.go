@@ -26,6 +26,7 @@ import (
 	"github.com/roboconf/workbench/internal/sys/procmark"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/agentd"
+	"github.com/roboconf/workbench/runtime/agentd/balancing"
 	"github.com/roboconf/workbench/runtime/agentd/brokerlink"
 	"github.com/roboconf/workbench/runtime/agentd/dbscan"
 	"github.com/roboconf/workbench/runtime/agentd/pid1"
@@ -87,6 +88,10 @@ func (p *Program) Run(ctx context.Context) int {
 
 		session.Main(ctx, q)
 		return Fine
+	}
+
+	if at := slices.Index(p.Args, balancing.Flag); at >= 0 && at+1 < len(p.Args) {
+		return p.serveBalancer(ctx, p.Args[at+1])
 	}
 
 	debug.SetGCPercent(25) // an agent needs 1 MiB; by default, it would grow to 4 MiB before garbage is collected
@@ -458,6 +463,7 @@ func (p *Program) buildAgentConfig(r *resolvedSettings) (c agentd.Config, closeL
 	c.Version = p.Version
 	c.Reset = r.reset
 	c.Sessions = true
+	c.Balancer = balancerCommand()
 	c.Handover = p.handover
 	level := &slog.LevelVar{}
 
@@ -510,6 +516,7 @@ func (p *Program) buildAgentConfig(r *resolvedSettings) (c agentd.Config, closeL
 	if on, _ := scalar.Bool(r.values["simulate-plugins"]); on { // toConfig reports an invalid value
 		c.Probes = false // probes would check what no recipe has started
 		c.Setup = agentd.Setup{}
+		c.Balancer = nil
 		c.Plugins = nil
 		c.Any = mock.New("any", mock.Options{File: r.values["simulation"], Log: c.Log})
 	}

@@ -5,11 +5,13 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"log/slog"
 	"os"
 	"slices"
 
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/plugin/balancer"
 	"github.com/roboconf/workbench/runtime/plugin/relay"
 	"github.com/roboconf/workbench/runtime/plugin/service"
 )
@@ -67,6 +69,13 @@ func (h *helper) runOneOff(
 		if err := new(relay.Relay).Forward(port, to); err != nil {
 			return exitCannotRun, i18n.Errorf("relay localhost:%d to %s: %w", port, to, err)
 		}
+	}
+
+	replicas := balancer.New(slog.New(slog.DiscardHandler))
+	defer replicas.Close()
+
+	for address, err := range replicas.Apply(instance.Pools) {
+		return exitCannotRun, i18n.Errorf("open %s for the replicas of a service: %w", address, err)
 	}
 
 	if name, err := os.Hostname(); err == nil && slices.Contains(instance.Env, "HOSTNAME="+exported.Hostname) {

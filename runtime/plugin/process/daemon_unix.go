@@ -94,6 +94,39 @@ func Spawn(c Command, output *os.File, machine procmark.Mark, record func(ID) er
 	return Watch(id), nil
 }
 
+// markMu is held while this process carries the mark of a child, so that the child inherits it.
+var markMu sync.Mutex
+
+// SpawnHelper starts a daemon that belongs to the machine rather than to a service. It needs no shell, and has no
+// streams. Another process finds it again by the result of OwnID, which the daemon must store.
+func SpawnHelper(args, env []string) (*Daemon, error) {
+	cmd := &exec.Cmd{Path: args[0], Args: args, Dir: "/", Env: append([]string{}, env...)}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+
+	markMu.Lock()
+	err := cmd.Start()
+	markMu.Unlock()
+
+	if err != nil {
+		return nil, err
+	}
+
+	id := idOf(cmd.Process.Pid)
+	_ = cmd.Process.Release() // ID.waitForExit reaps it
+
+	return Watch(id), nil
+}
+
+// OwnID returns the ID of this process.
+func OwnID() ID { return idOf(os.Getpid()) }
+
+func idOf(pid int) ID {
+	id := ID{PID: pid, Boot: boot.ID()}
+	id.Started, _ = startTime(pid)
+
+	return id
+}
+
 // Alive reports whether the leader is running.
 func (id ID) Alive() bool {
 	started, runs := startTime(id.PID)

@@ -16,6 +16,12 @@ func Spawn(Command, *os.File, procmark.Mark, func(ID) error) (*Daemon, error) {
 	return nil, errNoDaemons
 }
 
+// SpawnHelper returns an error.
+func SpawnHelper(_, _ []string) (*Daemon, error) { return nil, errNoDaemons }
+
+// OwnID returns an invalid ID.
+func OwnID() ID { return ID{} }
+
 // Signal returns an error.
 func Signal(int, string) error { return errNoDaemons }
 

@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -17,9 +16,6 @@ import (
 	"github.com/roboconf/workbench/internal/sys/confine"
 	"github.com/roboconf/workbench/internal/sys/procmark"
 )
-
-// markMu is held while this process carries the mark of a child, so that the child inherits it.
-var markMu sync.Mutex
 
 // newCommand returns a command that runs the program in its own session. It changes the user only if this process is
 // root.

@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/internal/sys/confine"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/balancer"
 	"github.com/roboconf/workbench/runtime/plugin/environ"
 	"github.com/roboconf/workbench/runtime/plugin/process"
 	"github.com/roboconf/workbench/runtime/plugin/program"
@@ -32,6 +33,8 @@ type ExecContext struct {
 	// Files and Localhost are those of an image, see program.Program. A one-off container needs its own.
 	Files     []program.File
 	Localhost map[uint16]string
+	// Pools are the addresses of the replicas that the instance imports. A one-off container serves them itself.
+	Pools []balancer.Pool
 
 	Address string // the address of the machine
 	Port    uint16 // 0 if none is known

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/runtime/plugin/balancer"
 	"github.com/roboconf/workbench/runtime/plugin/process"
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
@@ -122,6 +123,11 @@ func listenerInodes(at netip.AddrPort) (inodes []string) {
 // engineDNS is the address at which Docker resolves the names of containers inside each container.
 var engineDNS = netip.AddrFrom4([4]byte{127, 0, 0, 11})
 
+// isInfrastructure reports whether a socket belongs to the engine or to the load balancer for imported replicas.
+func (s socket) isInfrastructure() bool {
+	return s.local == engineDNS || balancer.Network.Contains(s.local)
+}
+
 // findOpenPort reports whether one of the ports is open to other machines. If none is, it returns the other addresses
 // that listen. It makes no connection, because servers log each one.
 func findOpenPort(ports []uint16, held program.HeldPorts) (reachable bool, otherAddresses []string) {
@@ -133,7 +139,7 @@ func findOpenPort(ports []uint16, held program.HeldPorts) (reachable bool, other
 	for _, s := range all {
 		if slices.Contains(ports, s.port) && !s.local.IsLoopback() {
 			return true, nil
-		} else if s.local != engineDNS && held.Target(s.port) == s.port {
+		} else if !s.isInfrastructure() && held.Target(s.port) == s.port {
 			otherAddresses = append(otherAddresses, netip.AddrPortFrom(s.local, s.port).String())
 		}
 	}
@@ -153,7 +159,7 @@ func isListening(at netip.AddrPort) bool {
 func listenAddressesOf(pids []int, foreign []string) (list []netip.AddrPort) {
 	all, _ := listSockets(0, true)
 	for _, s := range all {
-		if s.local == engineDNS || slices.Contains(foreign, s.inode) {
+		if s.isInfrastructure() || slices.Contains(foreign, s.inode) {
 			continue
 		}
 
