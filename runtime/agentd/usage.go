@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -24,6 +25,7 @@ const (
 type usageSample struct {
 	at     time.Time
 	byPath map[string]process.Usage
+	host   handler.HostUsage // zero if the agent shares its host with other agents
 }
 
 // consumeUsageQuery queues a usage query of the manager, and reports whether the message was a usage query. Only the
@@ -82,7 +84,18 @@ func (h *effectHandler) measureUsage(ctx context.Context, last *usageSample) *me
 	_ = retry.Sleep(ctx, shortestPeriod-time.Since(before.at))
 
 	*last = h.sampleUsage(supervisor)
-	return &message.UsageReport{Loads: last.loadsSince(before), Backends: supervisor.Backends()}
+	report := &message.UsageReport{Loads: last.loadsSince(before), Backends: supervisor.Backends()}
+
+	if last.host.Cores > 0 && before.host.Cores > 0 {
+		report.Pressure = message.Pressure{
+			MilliCPULimit: int64(math.Round(1000 * last.host.Limit)),
+			Queued:        service.QueuedRequests(),
+			HostCores:     last.host.Cores,
+			HostMilliCPU:  last.milliCPUSince(before, last.host.Time-before.host.Time),
+		}
+	}
+
+	return report
 }
 
 func (h *effectHandler) sampleUsage(supervisor *service.Supervisor) usageSample {
@@ -91,20 +104,27 @@ func (h *effectHandler) sampleUsage(supervisor *service.Supervisor) usageSample 
 		if used, memory, known := handler.MachineUsage(); known {
 			s.byPath[h.cfg.Scope] = process.Usage{Time: used, Memory: memory}
 		}
+
+		s.host = handler.ReadHostUsage()
 	}
+
 	return s
+}
+
+// milliCPUSince converts the CPU time that was used between an earlier sample and this one into thousandths of a core.
+func (s usageSample) milliCPUSince(before usageSample, used time.Duration) int64 {
+	period := max(s.at.Sub(before.at), time.Millisecond)
+	return int64(1000 * max(used, 0) / period) // An orphaned process takes its CPU time with it.
 }
 
 // loadsSince returns the loads between an earlier sample and this one.
 func (s usageSample) loadsSince(before usageSample) (loads []message.Load) {
-	period := max(s.at.Sub(before.at), time.Millisecond)
 	for _, path := range slices.Sorted(maps.Keys(s.byPath)) {
 		current := s.byPath[path]
 		if old, seen := before.byPath[path]; seen && old.PID == current.PID {
-			used := max(current.Time-old.Time, 0) // An orphaned process takes its CPU time with it.
 			loads = append(loads, message.Load{
 				Path:     path,
-				MilliCPU: int64(1000 * used / period),
+				MilliCPU: s.milliCPUSince(before, current.Time-old.Time),
 				Memory:   current.Memory,
 			})
 		}

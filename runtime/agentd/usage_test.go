@@ -9,8 +9,10 @@ import (
 )
 
 func TestLoadNeedsTwoSamplesOfOneProcess(t *testing.T) {
-	before := usageSample{time.Unix(0, 0), map[string]process.Usage{"/a": {PID: 1, Time: time.Second}, "/b": {PID: 2}}}
-	now := usageSample{time.Unix(2, 0), map[string]process.Usage{
+	before := usageSample{at: time.Unix(0, 0), byPath: map[string]process.Usage{
+		"/a": {PID: 1, Time: time.Second}, "/b": {PID: 2},
+	}}
+	now := usageSample{at: time.Unix(2, 0), byPath: map[string]process.Usage{
 		"/a": {PID: 1, Time: 4 * time.Second, Memory: 7}, "/b": {PID: 3}, "/c": {PID: 4},
 	}}
 	if got := fmt.Sprint(now.loadsSince(before)); got != "[{/a 1500 7}]" {

@@ -7,6 +7,8 @@ type Usage map[string]Figures
 type Figures struct {
 	Load    *Load    `json:"load,omitempty"`
 	Traffic *Traffic `json:"traffic,omitempty"`
+	// only for a machine
+	Pressure *Pressure `json:"pressure,omitempty"`
 	// how often the process has exited unexpectedly since the instance was started
 	Restarts int `json:"restarts,omitempty"`
 }
@@ -15,6 +17,14 @@ type Figures struct {
 type Load struct {
 	MilliCPU int64 `json:"milliCpu"` // the CPU usage; 1000 is one core
 	Memory   int64 `json:"memory"`   // in bytes
+}
+
+// Pressure says how close a machine is to its limits.
+type Pressure struct {
+	MilliCPULimit int64 `json:"milliCpuLimit,omitempty"` // the CPU limit of a container; missing if it has none
+	Queued        int   `json:"queued"`                  // the connections whose request no program has read yet
+	HostCores     int   `json:"hostCores"`               // the number of cores of the host
+	HostMilliCPU  int64 `json:"hostMilliCpu"`            // the CPU usage of all programs of the host
 }
 
 // Traffic counts the requests that load balancers have passed to an instance. It starts at 0 when the instance or a
@@ -32,7 +42,7 @@ func (u Usage) Sum(paths ...string) (sum Figures) {
 	return sum
 }
 
-// Plus returns the sum of two figures, and changes neither.
+// Plus returns the sum of two figures, and changes neither. It keeps the Pressure of f, because pressures do not add up.
 func (f Figures) Plus(o Figures) Figures {
 	f.Restarts += o.Restarts
 

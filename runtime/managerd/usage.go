@@ -82,6 +82,12 @@ func (u *usageQueries) collect(ctx context.Context, app App, send func(message.T
 			}
 		}
 
+		if report.HostCores > 0 {
+			figures := usage[machine]
+			figures.Pressure = new(api.Pressure(report.Pressure))
+			usage[machine] = figures
+		}
+
 		for _, b := range report.Backends {
 			add(b.Path, api.Figures{Traffic: &api.Traffic{Requests: b.Requests, Errors: b.Errors}})
 		}

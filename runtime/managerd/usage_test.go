@@ -31,11 +31,14 @@ func TestUsageOfTheAgentsThatAnswer(t *testing.T) {
 			u.handleReport(&message.Envelope{From: message.From{Scope: "/lb"}, Corr: corr, Body: &message.UsageReport{
 				Loads:    []message.Load{{Path: "/lb", MilliCPU: 5, Memory: 9}, {Path: "/old", Memory: 1}},
 				Backends: []message.BackendCount{{Path: "/old/web", Requests: 3}, {Path: "/gone", Requests: 1}},
+				Pressure: message.Pressure{MilliCPULimit: 200, Queued: 7, HostCores: 2, HostMilliCPU: 900},
 			}})
 			return nil
 		}
 
-		const want = `{"/lb":{"load":{"milliCpu":5,"memory":9}},"/old/web":{"traffic":{"requests":3,"errors":0}}}`
+		const want = `{"/lb":{"load":{"milliCpu":5,"memory":9},` +
+			`"pressure":{"milliCpuLimit":200,"queued":7,"hostCores":2,"hostMilliCpu":900}},` +
+			`"/old/web":{"traffic":{"requests":3,"errors":0}}}`
 		began := time.Now()
 		for range 3 {
 			if got, _ := json.Marshal(u.collect(t.Context(), app, send)); string(got) != want {

@@ -12,6 +12,7 @@ type (
 	UsageReport struct {
 		Loads    []Load
 		Backends []BackendCount
+		Pressure
 	}
 )
 
@@ -20,6 +21,14 @@ type Load struct {
 	Path     string
 	MilliCPU int64 // 1000 is one CPU
 	Memory   int64 // in bytes
+}
+
+// Pressure says how close a machine is to its limits. It is zero if the agent does not know, or is an older one.
+type Pressure struct {
+	MilliCPULimit int64 // 0 without a limit
+	Queued        int   // the connections whose request no program has read yet
+	HostCores     int
+	HostMilliCPU  int64 // the CPU usage of all programs of the host
 }
 
 // BackendCount counts the requests that a load balancer has sent to an instance since it began to import that instance.
@@ -45,6 +54,11 @@ func (b *UsageReport) codeFields(c *coder) {
 		codeNumber(c, "requests", &n.Requests, required)
 		codeNumber(c, "errors", &n.Errors, required)
 	})
+
+	codeNumber(c, "milliCpuLimit", &b.MilliCPULimit, omitempty)
+	codeNumber(c, "queued", &b.Queued, omitempty)
+	codeNumber(c, "hostCores", &b.HostCores, omitempty)
+	codeNumber(c, "hostMilliCpu", &b.HostMilliCPU, omitempty)
 }
 
 // Transient reports whether a message may be lost, so that brokers need not store it.

@@ -219,7 +219,11 @@ func samples() []Body {
 		}},
 		&BlobWant{Items: []string{strings.Repeat("0a", 32)}, Offset: Window, Length: Window},
 		&UsageQuery{},
-		&UsageReport{Loads: []Load{{"/vm 1/lb", 20, 1 << 20}}, Backends: []BackendCount{{"/vm 2/web", 9, 1}}},
+		&UsageReport{
+			Loads:    []Load{{"/vm 1/lb", 20, 1 << 20}},
+			Backends: []BackendCount{{"/vm 2/web", 9, 1}},
+			Pressure: Pressure{MilliCPULimit: 500, Queued: 3, HostCores: 4, HostMilliCPU: 1200},
+		},
 	}
 }
 

@@ -33,15 +33,28 @@ func queryConnections() ([]connection, error) {
 }
 
 // queryListeners asks the kernel for the listening TCP sockets.
-func queryListeners() ([]socket, error) {
-	return querySockDiag(1<<tcpListen, func(data []byte) socket {
-		return socket{
-			local: addressAt(data, 8),
-			port:  binary.BigEndian.Uint16(data[4:]),
-			state: listening,
-			inode: strconv.FormatUint(uint64(binary.NativeEndian.Uint32(data[68:])), 10),
-		}
-	})
+func queryListeners() ([]socket, error) { return querySockDiag(1<<tcpListen, parseSocket) }
+
+// queryOpenSockets asks the kernel for the TCP sockets that are listening or established.
+func queryOpenSockets() ([]socket, error) {
+	return querySockDiag(1<<tcpListen|1<<tcpEstablished, parseSocket)
+}
+
+// parseSocket reads a struct inet_diag_msg of a socket that is listening or established.
+func parseSocket(data []byte) socket {
+	s := socket{
+		local:  addressAt(data, 8),
+		port:   binary.BigEndian.Uint16(data[4:]),
+		state:  listening,
+		inode:  strconv.FormatUint(uint64(binary.NativeEndian.Uint32(data[68:])), 10),
+		unread: binary.NativeEndian.Uint32(data[56:]) > 0, // idiag_rqueue
+	}
+
+	if data[1] == tcpEstablished {
+		s.state = established
+	}
+
+	return s
 }
 
 // querySockDiag asks the kernel for the TCP sockets whose state is in a bit mask. It fails without the module tcp_diag.

@@ -24,6 +24,7 @@ type socket struct {
 	remote string
 	state  string
 	inode  string
+	unread bool // it has received data that no program has read yet
 }
 
 // These are the states of sockets (include/net/tcp_states.h).
@@ -72,6 +73,7 @@ func socketsInProc(port int, onlyListening bool) (list []socket, ok bool) {
 					remote: w[2],
 					state:  w[3],
 					inode:  w[9],
+					unread: !strings.HasSuffix(w[4], ":00000000"), // tx_queue:rx_queue
 				})
 			}
 		}

@@ -69,3 +69,31 @@ func (spec commandSpec) metricsDialer() traffic.Dial {
 
 	return func() (net.Conn, error) { return net.DialTimeout("tcp", net.JoinHostPort(host, port), traffic.Timeout) }
 }
+
+// QueuedRequests returns the number of incoming connections of this machine that have sent data which no program has
+// read yet. They wait for a worker, whether they have been accepted or not.
+func QueuedRequests() int {
+	all, err := queryOpenSockets()
+	if err != nil {
+		all, _ = socketsInProc(0, false) // it is empty if the system does not tell
+	}
+
+	return countQueued(all)
+}
+
+func countQueued(sockets []socket) (count int) {
+	listens := map[uint16]bool{}
+	for _, s := range sockets {
+		if s.state == listening {
+			listens[s.port] = true
+		}
+	}
+
+	for _, s := range sockets {
+		if s.state == established && s.unread && listens[s.port] {
+			count++
+		}
+	}
+
+	return count
+}
