@@ -52,6 +52,8 @@ const (
 	// acme comes with the platform of containers, whose proxy gets certificates.
 	acme = `
 		runtime/platform/container/certs github.com/caddyserver/... github.com/mholt/acmez/v3 go.uber.org/... `
+	loadTests = `
+		workflow/loadtest simulator/capacity/... github.com/tsenart/vegeta/v12 golang.org/x/net `
 	// sockets is what a new proxy needs to take over the ports of the old one.
 	sockets = " internal/sys/takeover golang.org/x/sys "
 	clouds  = "runtime/target runtime/target/cloud internal/config/targetkeys model model/diag model/source "
@@ -121,10 +123,9 @@ var mayReach = []importRule{
 		catalogue catalogue/edit editor/names editor/refactor
 		editor/compose editor/text editor/workspace editor/langquery github.com/rivo/uniseg internal/sys/atomicfile
 		internal/codec/javaprops samples editor/merge model/services`},
-	{"cmd/roboconf", "cmd connects everything", world + engine + acme + conversion + cells + `
+	{"cmd/roboconf", "cmd connects everything", world + loadTests + engine + acme + conversion + cells + `
 		docs/reference docs/start cmd/roboconf/internal/... workflow
 		github.com/emersion/... simulator/calibrate simulator/explore simulator/rehearsal simulator/weak
-		simulator/capacity/...
 		catalogue/... simulator/calibrate/history present runtime/... docker/... editor/... tui/... diagram/...
 		samples course/... internal/...
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt filippo.io/age
@@ -149,7 +150,7 @@ var mayReach = []importRule{
 	},
 	{
 		"cmd/roboconf/internal/...",
-		"package main passes in the clouds, whose SDKs make each test slow to link", world + engine + acme + `
+		"package main passes in the clouds, whose SDKs make each test slow to link", world + loadTests + engine + acme + `
 		catalogue/... cmd/roboconf/internal/... course/... diagram/... docker/... docs/reference editor/... internal/...
 		workflow present runtime/... samples server/... simulator/... tui/... filippo.io/age github.com/coder/websocket k8s.io/...
 		github.com/rogpeppe/go-internal
@@ -297,7 +298,7 @@ var mayReach = []importRule{
 	{"internal/trust", leaf, ""},
 	{
 		"cmd/roboconf/internal/userconfig", "cmd passes it to the terminal",
-		sourceParts + world + apiTypes + cells + conversion + `
+		sourceParts + world + apiTypes + cells + conversion + loadTests + `
 		simulator/rehearsal simulator/weak model/external
 		catalogue/... course/... editor/... runtime/plan/... runtime/plugin/mustache samples tui/... diagram/...
 		runtime/environment runtime/environment/setup internal/codec/javaprops
@@ -652,7 +653,7 @@ var mayReach = []importRule{
 	{"simulator/visitor", inMemory, world},
 	{"simulator/weak", inMemory, world + weakPoints},
 	{"simulator/whatif", inMemory, world},
-	{"tui/...", screen, world + weakPoints + cells + apiTypes + sourceParts + conversion + `
+	{"tui/...", screen, world + weakPoints + loadTests + cells + apiTypes + sourceParts + conversion + `
 		simulator/rehearsal runtime/api/client runtime/environment runtime/environment/setup internal/codec/javaprops
 		runtime/plan/... editor/... tui/... diagram/... samples course course/class github.com/fsnotify/fsnotify
 		github.com/sahilm/fuzzy
@@ -666,6 +667,10 @@ var mayReach = []importRule{
 	{
 		"workflow/...", "commands and the terminal share it, so it gets its adapters from them and shows nothing",
 		language + machines + apiTypes + workflows + "present runtime/api/client runtime/plan/... internal/secret internal/parallel",
+	},
+	{
+		"workflow/loadtest", "commands and the terminal share it, so it gets its lab from them and shows nothing",
+		world + weakPoints + apiTypes + loadTests,
 	},
 	{"tui/theme", screen, cells + "internal/cell model/source model/diag"},
 	{"tui/traceback", leaf, ""},
