@@ -108,7 +108,8 @@ func (load *simulatedLoad) measuredBy(c checks.Check) bool { return c.Quantity()
 // unmeasuredLoadError returns the error for a load that no check of its component measures.
 func unmeasuredLoadError(load *simulatedLoad, all []checks.Check) error {
 	if len(all) == 0 {
-		return i18n.Errorf("%s has no probes", load.component)
+		return i18n.Errorf("%s has no probes; for a rate of requests, use roboconf what-if --rate N, "+
+			"or else add a probe in probes/%s.measures", load.component, load.component)
 	}
 
 	var quantities []string

@@ -43,7 +43,7 @@ func newIntentAction(id, key string, title, off i18n.Text, intent pane.Intent) p
 // listActions returns actions with the keys of k9s, lazygit and less. They work where no text is typed, unless the
 // pane uses the key.
 func (m *Model) listActions() []pane.Action {
-	return []pane.Action{
+	return append([]pane.Action{
 		newAction("list.help", "?", "Help", "", m.showHelp),
 		newAction("list.find", "/", "Find an instance", "", func() { m.openPalette("#") }),
 		newAction("list.command", ":", "Run a command", "", func() { m.openPalette(">") }),
@@ -52,7 +52,7 @@ func (m *Model) listActions() []pane.Action {
 		newAction("list.run", "2", runTitle, "", func() { m.runGlobalAction("lens.run") }),
 		newAction("list.promote", "3", deployTitle, "", func() { m.runGlobalAction("lens.promote") }),
 		newIntentAction("list.weak-points", "W", "Weak points", "", pane.ShowWeakPoints{}),
-	}
+	}, m.capacity.actions()...)
 }
 
 // The titles of the actions that select a lens.
@@ -71,7 +71,10 @@ func (m *Model) activeGlobalActions() []pane.Action {
 	}
 
 	list := m.listActions()
-	isRepeated := func(a pane.Action) bool { return a.Key == "" && slices.Contains(lensActionIDs[:], a.ID) }
+	isRepeated := func(a pane.Action) bool {
+		return a.Key == "" && slices.ContainsFunc(list, func(other pane.Action) bool { return other.Title == a.Title })
+	}
+
 	return append(list, slices.DeleteFunc(global, isRepeated)...)
 }
 

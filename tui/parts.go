@@ -32,6 +32,7 @@ import (
 //	sessionController    autosave and stored sessions
 //	appController        opening folders, switching between them, adding packages
 //	weakPointController  the effect of losing each part of the application, and fixes
+//	capacityController   load tests, and the capacity that follows from them
 //	lessonController     exercises and the tour
 //	welcomeScreen        recent applications and samples
 
@@ -120,6 +121,7 @@ func (m *Model) createParts(cfg Config) {
 	m.sessions = &sessionController{shared: s, edits: m.edits, runs: m.runs}
 	m.apps = &appController{shared: s, files: m.files, runs: m.runs, sessions: m.sessions}
 	m.weak = &weakPointController{shared: s, apps: m.apps, runs: m.runs}
+	m.capacity = &capacityController{shared: s, files: m.files, runs: m.runs, weak: m.weak}
 	m.lessons = &lessonController{shared: s, prefs: m.prefs, runs: m.runs, apps: m.apps, weak: m.weak}
 	m.runs.askToLeave = m.lessons.askToLeave
 	m.welcomeScreen = &welcomeScreen{shared: s, sessions: m.sessions, apps: m.apps, lessons: m.lessons}
@@ -144,6 +146,7 @@ func (m *Model) createParts(cfg Config) {
 		m.settingsActions,
 		m.serviceActions,
 		m.lessons.classActions,
+		m.capacity.paletteActions,
 	}
 }
 

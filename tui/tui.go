@@ -148,6 +148,7 @@ type Model struct {
 	language      *languageController
 	runs          *runController
 	weak          *weakPointController
+	capacity      *capacityController
 	sessions      *sessionController
 	apps          *appController
 	lessons       *lessonController
@@ -314,6 +315,7 @@ func (m *Model) notifyPanes(notice tea.Msg) {
 // Shutdown cancels running work and saves the session. The caller calls it after the event loop has ended.
 func (m *Model) Shutdown() {
 	m.weak.reset()
+	m.capacity.reset()
 
 	if m.jobs.current != nil {
 		m.jobs.current.cancel()

@@ -33,6 +33,7 @@ func (m *Model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	m.markLogsRead(msg)
 	m.runs.reloadIfDue()
 	m.weak.updateAnalysis()
+	m.capacity.updateMarks()
 	m.lessons.checkTourStep()
 	m.lessons.updateExercise()
 	m.updateLayout()

@@ -111,6 +111,7 @@ func rootCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	why := simulate.WhyCommand(s, h)
 	whatIf := simulate.WhatIfCommand(s, h)
+	loadTest := simulate.LoadTestCommand(s, h)
 	logs := operate.LogsCommand(s, h)
 	shell := operate.ShellCommand(s, h)
 	open := access.OpenCommand(s, h)
@@ -146,6 +147,7 @@ func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	h.PrependApplication(why, simulate.WhyNamesApplication)
 	h.PrependApplication(whatIf, simulate.BeginsWithApplication)
 	h.PrependApplication(status, operate.StatusBeginsWithApplication(status, h))
+	h.PrependApplication(loadTest, func([]string) bool { return false })
 	h.AcceptApplication(logs)
 	h.AcceptApplication(shell)
 	h.AcceptApplication(exec)
@@ -163,7 +165,7 @@ func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 		envs.Command(s, h), access.TrustCommand(s, h), operate.BindCommand(s, h), databases.Command(s, h),
 		access.WithPortCommands(s, h, operate.ManagersCommand(s, h)),
 		backups.Command(s, h, up.RestoreCommand(s, h)),
-		simulate.LspCommand(s, h), versionCommand(s),
+		loadTest, simulate.LspCommand(s, h), versionCommand(s),
 		agentCommand(s), manageCommand(s, h), serveCommand(s, h), brokerCommand(s),
 	})
 }

@@ -23,6 +23,8 @@ var commandSynonyms = []struct{ words, commands string }{
 	{"convert import", "init"},
 	{"verify vet", "check"},
 	{"format", "fmt"},
+	{"load loadtest stress bench benchmark", "load-test ..."},
+	{"capacity", "load-test, what-if --rate N"},
 	{"dry-run preview", "plan"},
 	{"install local serve", "up"},
 	{"promote release ship publish upgrade update", "deploy"},
@@ -65,6 +67,7 @@ var flagsOfOtherCommands = []struct{ commands, flags, instead string }{
 	{"up", "e env at to", "deploy ENVIRONMENT"},
 	{"build, pull", "e env at to d", "plan ENVIRONMENT"},
 	{"config", "services", "status"},
+	{"load-test", "e env at to", "what-if --rate N -e ENVIRONMENT"},
 	{"logs", "r roles ps dyno", "logs SERVICE"},
 }
 

@@ -144,20 +144,15 @@ func requestedServices(m *services.Map, calls map[string][]string) map[string]bo
 // sharingOf returns how the replicas of a service divide its work, also if it has only one so far.
 func sharingOf(app *model.Application, m *services.Map, s services.Service, isWorker bool) Sharing {
 	switch {
-	case isClusterMember(app, s):
+	case s.Cluster != nil, exportsVariable(app, s, model.PrimaryCheck):
 		return Standby
-	case isWorker, m.BalancersOf(s.Name) != nil, exportsVariable(app, s, "load_balancing"):
+	case isWorker, m.BalancersOf(s.Name) != nil, exportsVariable(app, s, model.LoadBalancing):
 		return Shared
 	case s.Kind != "":
 		return Standby
 	}
 
 	return Unshared
-}
-
-// isClusterMember reports whether a service has a primary, or works as a quorum.
-func isClusterMember(app *model.Application, s services.Service) bool {
-	return exportsVariable(app, s, "primary_check")
 }
 
 // exportsVariable reports whether the first replica of a service, or one of its parts, gives a variable a value.

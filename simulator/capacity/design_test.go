@@ -101,6 +101,15 @@ func TestOneAddressSharesCallsUnlessThereIsAPrimary(t *testing.T) {
 	}
 }
 
+func TestMembersOfAClusterDoNotShareTheWork(t *testing.T) {
+	for _, recipe := range []string{"replication = synchronous", "quorum = majority"} {
+		d := shopDesign(t, "", map[string]string{"graph/Web/recipe.properties": "run = web\n" + recipe})
+		if got := d.Services[1]; got.Name != "web" || got.Sharing != Standby {
+			t.Errorf("with %s, %s is %s", recipe, got.Name, got.Sharing)
+		}
+	}
+}
+
 func TestDesignHasTheCPUOfEachMachine(t *testing.T) {
 	const environment, target = ".roboconf/environments/prod.properties", ".roboconf/targets/prod.properties"
 	on := func(keys string) map[string]string {

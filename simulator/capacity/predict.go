@@ -146,7 +146,7 @@ func (n *network) predictService(s Service, own limit, rate float64) ServicePred
 	switch {
 	case sp.Highest == nil:
 		sp.Needed = 1
-	case own.rate > 0 && s.Sharing == Shared:
+	case own.rate > 0 && s.Sharing == Shared && own.Cause != Host:
 		const tolerance, maxReplicas = 1e-9, 1e9 // a rounding error must not ask for another replica
 		sp.Needed = int(min(max(math.Ceil(rate*active/own.rate-tolerance), 1), maxReplicas))
 	case rate <= own.rate:

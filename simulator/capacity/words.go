@@ -140,7 +140,8 @@ func (p *Prediction) Verdict() (lines []i18n.Text) {
 
 	return append(lines,
 		i18n.Textf("Highest rate: %s.", p.HighestWords()),
-		i18n.Textf("First bottleneck: %s.", p.Bottleneck.Words()))
+		i18n.Textf("First bottleneck: %s.", p.Bottleneck.Words()),
+		i18n.Textf("After the worst loss of one machine: %s.", p.AfterLossWords()))
 }
 
 // Table returns the titles and the cells of a table with a row for each service.
@@ -289,6 +290,7 @@ func (s ServicePrediction) Advice(rate float64) i18n.Text {
 	}
 
 	switch {
+	case s.Limit.Cause == Host:
 	case s.Needed > 0 && s.Limit.Cause == Workers:
 		return i18n.Textf("%s needs %d replicas, or more workers or threads.", s.Name, s.Needed)
 	case s.Needed > 0:

@@ -12,7 +12,16 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-var _ live.Meter = (*Run)(nil)
+var (
+	_ live.Meter      = (*Run)(nil)
+	_ live.LoadTarget = (*Run)(nil)
+)
+
+// Status implements live.LoadTarget.
+func (r *Run) Status(ctx context.Context) (api.Status, error) { return r.client.Status(ctx) }
+
+// Usage implements live.LoadTarget.
+func (r *Run) Usage(ctx context.Context) (api.Usage, error) { return r.client.Usage(ctx) }
 
 // measureInterval is the pause between two measurements, and measureTimeout is how long one may take.
 const (

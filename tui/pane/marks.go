@@ -16,6 +16,17 @@ type Mark struct {
 	Text i18n.Text
 }
 
+// CapacityMarks is a notice that maps the names of services to their predicted capacity. It replaces the previous one.
+type CapacityMarks map[string]CapacityMark
+
+// CapacityMark is the predicted capacity of a service.
+type CapacityMark struct {
+	Tag  string    // is shown in its box
+	Text i18n.Text // is shown below the diagram while the service is selected
+	// Asked means that the user has asked about a rate, so that Text takes the place of a weak point's text.
+	Asked bool
+}
+
 // WeakMark marks a weak point. It differs from the signs of states and errors, because it is about what could happen.
 const WeakMark = "△"
 

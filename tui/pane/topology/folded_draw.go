@@ -35,6 +35,8 @@ func (p *Pane) foldedGraph() diagram.Graph {
 		n.Badges = slices.Clip(n.Badges)
 		if len(tags[n.ID]) > 0 {
 			n.Badges = append(n.Badges, diagram.Badge{Kind: diagram.Tag, Text: strings.Join(tags[n.ID], ", ")})
+		} else if tag := p.capacities[n.ID].Tag; tag != "" {
+			n.Badges = append(n.Badges, diagram.Badge{Kind: diagram.Tag, Text: tag})
 		}
 
 		sign := diagram.Badge{Kind: diagram.Sign, Text: " "} // keeps the room, so that a new mark moves nothing
@@ -279,5 +281,6 @@ func (p *Pane) describeService(n diagram.Node) []i18n.Text {
 
 	return []i18n.Text{
 		i18n.Join(": ", i18n.Raw(name), i18n.Join(", ", words...)), p.missingImportsText(n.ID), p.marks[n.ID].Text,
+		p.capacities[n.ID].Text,
 	}
 }

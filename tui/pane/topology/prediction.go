@@ -24,11 +24,16 @@ func rowsForPrediction(width int) int {
 	return min((usualLength+width-1)/width, maxRows)
 }
 
-// predictionText returns the prediction about the selected service after its mark, or "" if there is none.
+// predictionText returns the weak point of the selected service after its mark, or else its capacity, or "".
 func (p *Pane) predictionText(t *theme.Theme) string {
-	mark := p.marks[p.nodeID(p.selectedID)]
-	if mark.Text == "" || p.subject != subjectServices {
+	id := p.nodeID(p.selectedID)
+	mark, capacity := p.marks[id], p.capacities[id]
+
+	switch {
+	case p.subject != subjectServices:
 		return ""
+	case capacity.Asked || mark.Text == "":
+		return t.Translate(capacity.Text)
 	}
 
 	return pane.WeakSign(t) + " " + t.Translate(mark.Text)

@@ -31,6 +31,7 @@ type Pane struct {
 
 	services        *services.Map // the services of the files and of the run; nil without an application
 	marks           pane.Marks
+	capacities      pane.CapacityMarks
 	designDrag      dragState
 	folded          *scene.Folded
 	serviceStatuses map[string][]manager.Status // the statuses of the replicas of each service; filled on demand
@@ -126,6 +127,11 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.SetRun(msg.View)
 	case pane.Marks:
 		p.marks = msg
+		if p.subject == subjectServices {
+			p.setGraph(p.foldedGraph())
+		}
+	case pane.CapacityMarks:
+		p.capacities = msg
 		if p.subject == subjectServices {
 			p.setGraph(p.foldedGraph())
 		}

@@ -22,6 +22,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/offsite"
 	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/simulator/capacity"
 	"github.com/roboconf/workbench/simulator/weak"
 )
 
@@ -31,6 +32,7 @@ type weakOptions struct {
 	fix, backup   string
 	format        string
 	seed          uint64
+	capacity      capacityOptions
 }
 
 // The time of the analysis grows with the square of the number of instances.
@@ -86,11 +88,38 @@ func (o weakOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, name
 		return ctx.Err()
 	case o.fix != "":
 		return o.applyFix(ctx, s, app, r)
-	case o.format == "json":
-		return cli.WriteJSON(s.Out, r, "")
 	}
+
+	return o.printReport(ctx, s, app, r)
+}
+
+// printReport prints the weak points, and then the capacity if it was measured or asked for.
+func (o weakOptions) printReport(ctx context.Context, s cli.Streams, app harden.Application, r *weak.Report) error {
+	prediction, err := o.capacity.predict(ctx, projectOf(app))
+	switch {
+	case err != nil && (o.capacity.isSet() || ctx.Err() != nil):
+		return err
+	case err != nil: // the weak points are still of use
+		s.Notify("warning: %s", err)
+	case prediction.Measured == nil && !o.capacity.isSet():
+		prediction = nil
+	}
+
+	if o.format == "json" {
+		return cli.WriteJSON(s.Out, struct {
+			*weak.Report
+			Throughput *capacity.Prediction `json:"throughput,omitempty"`
+		}{r, prediction}, "")
+	}
+
 	p := page{Streams: s}
 	p.addReport(r)
+
+	if prediction != nil {
+		p.lines = append(p.lines, "")
+		p.addCapacity(prediction)
+	}
+
 	return p.flush()
 }
 

@@ -35,7 +35,7 @@ import (
 func WhatIfCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var o weakOptions
 	cmd := &cobra.Command{
-		Use:   "what-if [--seed N] [--format text|json] [DIR|NAME] CHANGE...|--all|--fix NAME",
+		Use:   "what-if [--seed N] [--format text|json] [DIR|NAME] CHANGE...|--all|--fix NAME|--rate N",
 		Short: "Simulate a change, or find all weak points",
 		Long: "Simulates an operation or a fault, and shows its effect on each service. The simulation starts from\n" +
 			"the current state of the deployment, or with everything running if there is no deployment.\n" +
@@ -45,6 +45,9 @@ func WhatIfCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"With --all, it simulates the loss of each process, container and server. It reports what users\n" +
 			"notice, which data is lost, the peak load, the cost, and which fixes help.\n" +
 			"\n" +
+			"With --rate, it predicts whether your files can serve that many requests a second: the first\n" +
+			"bottleneck, the replicas needed, and the rate after a lost machine. Run roboconf load-test first.\n" +
+			"\n" +
 			"Exit code: 0 if the change was simulated, 1 if it would be rejected, 2 on any other error.",
 		Example: "  roboconf new lamp --from lamp\n  roboconf what-if lamp stop mysql\n" +
 			"  roboconf what-if lamp load haproxy sessions 500 shared by Tomcat\n  roboconf what-if Lamp crash /app1",
@@ -53,7 +56,7 @@ func WhatIfCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			switch {
 			case o.backup != "" && o.fix == "":
 				return i18n.Errorf("--fix backup and --backup PLACE need each other")
-			case !o.wantsWeakPoints():
+			case !o.wantsWeakPoints() && !o.capacity.isSet():
 				return cli.MinimumNArgs(1)(cmd, args)
 			}
 			return nil
@@ -64,6 +67,10 @@ func WhatIfCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return i18n.Errorf("--all and --fix take no change; leave out %s", strings.Join(args[1:], " "))
 			case o.wantsWeakPoints():
 				return o.run(cmd.Context(), s, h, args[0])
+			case o.capacity.isSet() && len(args) > 1:
+				return i18n.Errorf("--rate and --cores take no change; leave out %s", strings.Join(args[1:], " "))
+			case o.capacity.isSet():
+				return o.capacity.run(cmd.Context(), s, args[0], o.format)
 			case len(args) == 1:
 				usage := help.In(s.Language()).Usage(cmd)
 				return i18n.Errorf("name a change, such as stop web; usage: %s", usage)
@@ -99,6 +106,8 @@ func (o *weakOptions) addFlags(cmd *cobra.Command) {
 	flags.StringVar(&o.fix, "fix", "", "write one of these fixes into the files, such as copy:web")
 	flags.StringVar(&o.backup, "backup", "", "with --fix backup: where the backups go")
 	flags.BoolVar(&o.deployed, "deployed", false, "with --all: ask the environment for its rules and its last backup")
+	flags.StringVar(&o.capacity.rate, "rate", "", "predict the capacity for this number of requests per second")
+	flags.Float64Var(&o.capacity.cores, "cores", 0, "with --rate: the cores of the host, or of each machine of unknown size")
 	cli.FormatFlag(cmd, &o.format, "text or json", "text", "json")
 }
 
