@@ -28,7 +28,10 @@ func checkSecondSources(s *checker) (found []diag.Problem) {
 	if len(s.result.Packages) > 0 {
 		for _, consumer := range exporters.Consumers() {
 			for _, v := range s.packageVariables(consumer) {
-				report(diag.XAmbiguousSource, consumer.Name, v.Name, exporters.Sources(consumer, v.Facets...))
+				sources := exporters.Sources(consumer, v.Facets...)
+				if len(sources) > 1 && !s.haveOneAddress(consumer, v.Facets, sources) {
+					report(diag.XAmbiguousSource, consumer.Name, v.Name, sources)
+				}
 			}
 		}
 	}
@@ -38,6 +41,43 @@ func checkSecondSources(s *checker) (found []diag.Problem) {
 	}
 
 	return found
+}
+
+// haveOneAddress reports whether a consumer reaches all sources through one load balancer, because it imports their
+// load_balancing under one of the prefixes, and they are the same instance of different replicas of a service.
+func (s *checker) haveOneAddress(consumer *model.Component, prefixes []string, sources []*services.Source) bool {
+	importsBalancing := func(i model.Import) bool {
+		return slices.Contains(prefixes, i.Prefix) && (i.Name == model.LoadBalancing || i.Name == "*") &&
+			!slices.ContainsFunc(sources, func(source *services.Source) bool { return !s.isBalanced(source, i.Prefix) })
+	}
+	if !slices.ContainsFunc(s.graph.Imports(consumer), importsBalancing) {
+		return false
+	}
+
+	all := services.Of(s.app)
+	service := all.At(sources[0].Path())
+	if service == nil {
+		return false
+	}
+
+	found := 0
+	for _, replica := range service.Copies {
+		isOnReplica := func(source *services.Source) bool { return model.Within(source.Path(), replica.Path) }
+		if slices.ContainsFunc(sources, isOnReplica) {
+			found++
+		}
+	}
+
+	return found == len(sources)
+}
+
+// isBalanced reports whether a source exports a valid load_balancing under a prefix.
+func (s *checker) isBalanced(source *services.Source, prefix string) bool {
+	exports := model.ResolvedExports(s.graph, source.Path(), source.Instance, "", model.FinderOf(s.app.Instances))
+
+	return slices.ContainsFunc(exports, func(v model.Variable) bool {
+		return v.Name == prefix+"."+model.LoadBalancing && model.Balancing(v.Value.Text).IsValid()
+	})
 }
 
 // packageVariables returns the variables that a component gets from packages, each with the prefixes that it imports.
