@@ -50,9 +50,9 @@ type Options struct {
 	Persistent []string
 	// Heals makes the manager create destroyed machines again, as it does in an environment on a container engine.
 	Heals bool
-	// SkipsRepeats leaves out the messages that change nothing: the heartbeats of healthy agents, and exports that an
-	// importer already has. The cost of a fault then depends on what it affects, and not on the size of the application.
-	// The trace differs only in its times.
+	// SkipsRepeats leaves out the messages that tell nothing new: the heartbeats of healthy agents, exports that an
+	// importer already has, and the confirmations that rules await from all agents. The cost of a fault then depends on
+	// what it affects, and not on the size of the application. Only the times of events differ, by a few seconds.
 	SkipsRepeats bool
 	// Abandon is called periodically. Once it returns true, the world has no more events. It may be nil.
 	Abandon func() bool
@@ -156,7 +156,13 @@ func New(app *model.Application, o Options) *World {
 
 // managerConfig returns the settings of a manager process.
 func (o Options) managerConfig(epoch string) manager.Config {
-	return manager.Config{Epoch: epoch, CheckEvery: o.Heartbeat, Pretend: true, Heals: o.Heals}
+	return manager.Config{
+		Epoch:            epoch,
+		CheckEvery:       o.Heartbeat,
+		Pretend:          true,
+		Heals:            o.Heals,
+		RulesSkipBarrier: o.SkipsRepeats,
+	}
 }
 
 // RestartManager replaces the manager with a new process, which only has the state that the previous process stored

@@ -24,7 +24,7 @@ const (
 	// typingPause is how long the text must stay unchanged before its weak points are simulated.
 	typingPause = 200 * time.Millisecond
 	// maxAnalyzed is the number of instances up to which the analysis takes a few seconds at most.
-	maxAnalyzed = 200
+	maxAnalyzed = 1000
 	// minWeakPointsHeight is the screen height below which the list of weak points takes the whole screen.
 	minWeakPointsHeight = 40
 )

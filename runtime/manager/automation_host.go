@@ -54,7 +54,7 @@ func (w automationHost) Mark(what automation.Mark) {
 
 	w.m.dirty = w.m.dirty || what&automation.Stored != 0
 	w.m.reactTimerStale = w.m.reactTimerStale || what&automation.Timed != 0
-	w.a.needsBarrier = w.a.needsBarrier || what&automation.Operated != 0
+	w.a.needsBarrier = w.a.needsBarrier || (what&automation.Operated != 0 && !w.m.cfg.RulesSkipBarrier)
 }
 
 func (w automationHost) Operate(id string, op Op) []error {

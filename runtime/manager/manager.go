@@ -26,6 +26,9 @@ type Config struct {
 	// Grace is how long a machine may be in PROBLEM before its exports are withdrawn. When zero, it is as long as the
 	// machine took to get into PROBLEM.
 	Grace time.Duration
+	// RulesSkipBarrier lets the rules of a simulation act again without asking every agent to confirm its imports. It
+	// only applies with Pretend.
+	RulesSkipBarrier bool
 	// Boot is how long a new machine may take until its agent sends the first heartbeat. It is 15 minutes when zero.
 	Boot time.Duration
 	// Adopt accepts heartbeats of agents whose machine was not requested: the machine becomes DEPLOYED_STARTED

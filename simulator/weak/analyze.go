@@ -379,7 +379,10 @@ func (s *Subject) measureCapacity(ctx context.Context, r rule.Rule) Capacity {
 		}
 	}
 
-	w := s.deploy(ctx, []string{c.Rule})
+	complete := *s
+	complete.simOptions.SkipsRepeats = false // the pace of the growth depends on the confirmations of agents
+
+	w := complete.deploy(ctx, []string{c.Rule})
 	load := scenario.Load{Of: "@" + s.measuringComponent(c), Name: c.Quantity, Shared: c.Component}
 	load.Value = 2 * c.Target * float64(c.Max)
 

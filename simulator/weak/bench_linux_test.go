@@ -24,7 +24,7 @@ func BenchmarkAnalyze(b *testing.B) {
 	}{{"plain", nil}, {"repair", []edit{repair}}} {
 		for _, services := range []int{20, 200} {
 			b.Run(fmt.Sprintf("%s/%d", variant.name, services), func(b *testing.B) {
-				s := shop(b, Options{}, append(tree(services), variant.edits...)...)
+				s := generated(b, services, variant.edits...)
 				began := cpuTime(b)
 
 				for b.Loop() {

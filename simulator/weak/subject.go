@@ -36,8 +36,8 @@ type Options struct {
 	Accepted    []string // the rules that may act
 	Limits      manager.SetLimits
 	Seed        uint64
-	// MaxInstances is the size limit for applications, because the time grows with the square of their size. Zero means
-	// no limit.
+	// MaxInstances is the size limit for applications, because the analysis of a large one takes long. Zero means no
+	// limit.
 	MaxInstances int
 	// NoBackupYet means that a deployment has no good backup, whatever its files say.
 	NoBackupYet bool

@@ -14,6 +14,7 @@ import (
 	"testing/fstest"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/testing/gen"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -150,7 +151,7 @@ func TestEarlierLossesChangeNoResult(t *testing.T) {
 
 func TestSkippedRepeatsChangeNoResult(t *testing.T) {
 	subjects := []*Subject{
-		shop(t, Options{}, append(tree(12), repair)...),
+		generated(t, 12, repair),
 		shop(t, Options{Accepted: []string{"repair"}}, repair, twoWebs),
 		shop(t, Options{}, on("swarm", "")...),
 		shop(t, Options{}, on("docker", "")...),
@@ -251,27 +252,41 @@ func TestPlaySparesData(t *testing.T) {
 	}
 }
 
-// tree returns the edits that give the shop a number of services, each on its machine. The new ones form a binary tree
-// below the web process. All use the database.
-func tree(services int) []edit {
-	const graph = "graph/main.graph"
-	added := services - 4
-
-	edits := []edit{twoWebs, volume, {graph, "imports: Db.ip", "imports: S1.ip, Db.ip"}}
-	for n := 1; n <= added; n++ {
-		name := fmt.Sprint("S", n)
-		imports := "Db.ip"
-		for k := 2 * n; k <= min(2*n+1, added); k++ {
-			imports += fmt.Sprintf(", S%d.ip", k)
-		}
-
-		edits = append(edits, edit{graph, "children: ", "children: " + name + ", "},
-			edit{graph, "", name + " {\ninstaller: script;\nexports: ip;\nimports: " + imports + ";\n}\n"},
-			edit{
-				instances, "", fmt.Sprintf("instance of VM {\nname: s%d;\ninstance of S%[1]d {\nname: it;\n}\n}\n", n),
-			},
-			edit{"graph/" + name + "/recipe.properties", "", "run = serve"})
+// generated returns the subject of gen.Services, with further files.
+func generated(t testing.TB, services int, more ...edit) *Subject {
+	files := fstest.MapFS{}
+	for name, text := range gen.Services(services) {
+		files[name] = &fstest.MapFile{Data: []byte(text)}
 	}
 
-	return edits
+	for _, e := range more {
+		files[e.file] = &fstest.MapFile{Data: []byte(e.with)}
+	}
+
+	return read(t, files, Options{})
+}
+
+// The events of the state machines stand for the time, which BenchmarkAnalyze measures.
+func TestALossCostsOnlyWhatItAffects(t *testing.T) {
+	eventsOfWorker := func(services int) int {
+		sim := lossSimulator{Subject: generated(t, services)}
+		w := sim.newTestbed(t.Context(), nil)
+		sim.idle = map[string]*testbed{"": w}
+
+		events := 0
+		for range 2 { // the first loss also answers the last requests of the deployment
+			before := w.Events()
+			if _, err := sim.runLoss(t.Context(), Loss{Kind: Machine, Path: "/worker"}, nil); err != nil || sim.idle[""] != w {
+				t.Fatalf("the world has not recovered: %v", err)
+			}
+
+			events = w.Events() - before
+		}
+
+		return events
+	}
+
+	if few, many := eventsOfWorker(5), eventsOfWorker(60); many > few*3/2 {
+		t.Errorf("%d events with 5 services, but %d with 60", few, many)
+	}
 }

@@ -182,7 +182,9 @@ func (x *Engine) repeatEvents() {
 	x.lastPlatformCheck = x.Now
 
 	for _, i := range x.subtree("") {
-		if x.Tree.At(i).Path != "" {
+		n := x.Tree.At(i)
+		isHealthy := n.State == lifecycle.DeployedStarted && n.Failure == nil
+		if n.Path != "" && !isHealthy {
 			x.raiseProblems(i)
 		}
 	}

@@ -208,21 +208,49 @@ func (s State) Marks() pane.Marks {
 		return marks
 	}
 
-	for _, l := range s.Report.Losses {
+	for service, part := range reportsByService(s.Report) { // a map, so the order does not matter
+		if s.Stale {
+			marks[service] = pane.Mark{Stale: true, Text: Simulating}
+		} else {
+			marks[service] = pane.Mark{Text: State{Report: part}.markText(service)}
+		}
+	}
+
+	return marks
+}
+
+// reportsByService splits the weak points of a report and the gains of its fixes by service. Searching the whole report
+// for each service would delay the next key in a large application.
+func reportsByService(r *weak.Report) map[string]*weak.Report {
+	parts := map[string]*weak.Report{}
+	for _, l := range r.Losses {
 		if l.Kind.IsShared() || !l.Weak() {
 			continue
 		}
 
 		for _, service := range l.Services {
-			if s.Stale {
-				marks[service] = pane.Mark{Stale: true, Text: Simulating}
-			} else {
-				marks[service] = pane.Mark{Text: s.markText(service)}
+			if parts[service] == nil {
+				parts[service] = &weak.Report{}
+			}
+
+			parts[service].Losses = append(parts[service].Losses, l)
+		}
+	}
+
+	for _, f := range r.Fixes {
+		gains := f.Gains
+		for k, g := range gains {
+			f.Gains = gains[k : k+1]
+
+			for _, service := range g.Before.Services {
+				if part := parts[service]; part != nil {
+					part.Fixes = append(part.Fixes, f)
+				}
 			}
 		}
 	}
 
-	return marks
+	return parts
 }
 
 // markText returns the sentence that explains the mark of a service.

@@ -35,10 +35,10 @@ type weakOptions struct {
 	capacity      capacityOptions
 }
 
-// The time of the analysis grows with the square of the number of instances.
+// The time of the analysis grows with the number of instances, times the number that each loss affects.
 const (
-	maxAnalyzedInstances  = 1000 // larger applications are refused
-	slowAnalysisInstances = 300  // the user is warned about larger applications
+	maxAnalyzedInstances  = 5000 // larger applications are refused
+	slowAnalysisInstances = 1000 // the user is warned about larger applications
 )
 
 // wantsWeakPoints reports whether the flags ask for the analysis of weak points, and not for the simulation of one
