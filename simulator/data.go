@@ -125,7 +125,7 @@ func (w *World) recordSurge(c *client, i *instance) {
 }
 
 // isReplicated reports whether an instance outside the given machine may have the same data as i. Replicas must know
-// each other, so their component imports from its own type.
+// each other, so their component imports from its own type, or they belong to a cluster.
 func (w *World) isReplicated(i *property.Instance, machine string) bool {
 	component := i.Declared.Component
 	isOwnType := func(imp model.Import) bool { return rollout.Is(w.graph, component, imp.Prefix) }
@@ -135,7 +135,11 @@ func (w *World) isReplicated(i *property.Instance, machine string) bool {
 	}
 	c := w.graph.Component(component)
 
-	return c != nil && slices.ContainsFunc(w.graph.Supers(c), imports) && slices.ContainsFunc(w.truth.order, peer)
+	member := w.memberAt(i.Path)
+	knowsPeers := (member != nil && member.cluster.SharesData()) ||
+		(c != nil && slices.ContainsFunc(w.graph.Supers(c), imports))
+
+	return knowsPeers && slices.ContainsFunc(w.truth.order, peer)
 }
 
 // hasData reports whether an instance is software that has run on a disk that still exists, and is meant to stay there.

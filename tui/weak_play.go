@@ -16,9 +16,6 @@ import (
 	"github.com/roboconf/workbench/tui/poll"
 )
 
-// playDuration is how long requests are sent to a lab with a fault.
-const playDuration = 8 * time.Second
-
 // whyCannotPlay returns the reason why a fault in the run would say nothing about the prediction, or "" if the fault
 // can be played.
 func (wp *weakPointController) whyCannotPlay() i18n.Text {
@@ -130,7 +127,7 @@ func (wp *weakPointController) playInLab(l weak.Loss, begin, end []scenario.Step
 		wp.showPlayResult(l, "no result yet")
 		wp.queueCmd(func() tea.Msg { // not a job, because cancelling it would leave the fault in place
 			ctx := context.Background()
-			seen := poll.Measure(ctx, playDuration, latency, func() error { return poll.Get(ctx, url) })
+			seen := poll.Measure(ctx, l.PlayTime(), latency, func() error { return poll.Get(ctx, url) })
 			return callbackMsg(func() {
 				wp.playing = false
 				wp.showPlayResult(l, "")

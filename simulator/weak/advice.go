@@ -127,8 +127,19 @@ func (r *Report) Unfixed() (lines []i18n.Text) {
 	}
 
 	for _, advice := range order {
-		lines = append(lines, i18n.Textf("%s: %s", i18n.Join("; ", titles[advice]...), advice.Words()))
+		lines = append(lines, i18n.Textf("%s: %s", joinTitles(titles[advice]), advice.Words()))
 	}
 
 	return lines
+}
+
+// joinTitles returns the first titles of some losses, and the number of the others.
+func joinTitles(titles []i18n.Text) i18n.Text {
+	const maxNamed = 4
+
+	if len(titles) <= maxNamed {
+		return i18n.Join("; ", titles...)
+	}
+
+	return i18n.Textf("%s and %d other losses", i18n.Join("; ", titles[:maxNamed-1]...), len(titles)-maxNamed+1)
 }

@@ -197,6 +197,24 @@ func TestForecasts(t *testing.T) {
 	}
 }
 
+func TestPlayOfAFailover(t *testing.T) {
+	primaryOf := func(s *Subject) Loss {
+		losses := analyze(t, s).Losses
+		return losses[slices.IndexFunc(losses, func(l Loss) bool { return l.Path == "/db1" })]
+	}
+
+	s := shop(t, Options{}, cluster(3)...)
+	l := primaryOf(s)
+	if begin, _, err := s.Play(l, true); fmt.Sprint(begin) != "[pause /db1]" || l.PlayTime() < 30*time.Second {
+		t.Errorf("%v for %s: %v", begin, l.PlayTime(), err)
+	}
+
+	s = shop(t, Options{}, cluster(3, asynchronous)...)
+	if _, _, err := s.Play(primaryOf(s), true); err == nil {
+		t.Error("a loss is played although it loses writes")
+	}
+}
+
 func TestAdviceGivesWayToAFix(t *testing.T) {
 	r := analyze(t, shop(t, Options{}, volume))
 	web := r.Losses[slices.IndexFunc(r.Losses, func(l Loss) bool { return l.Path == "/web" })]

@@ -2,6 +2,7 @@ package weak
 
 import (
 	"slices"
+	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -19,6 +20,8 @@ func (s *Subject) Play(l Loss, real bool) (begin, end []scenario.Step, err error
 	case !real:
 	case l.Kind == Process && l.Data != nil:
 		return nil, nil, i18n.Errorf("a crash could lose data; play the loss of its machine, which is only paused")
+	case l.Loses(SinceReplication):
+		return nil, nil, i18n.Errorf("a failover would lose recent writes; play it in a simulation")
 	case s.Accepted != nil && l.Kind != Process && slices.ContainsFunc(l.Data, s.lacksVolume):
 		return nil, nil, i18n.Errorf("a rule could replace the machine with its data; freeze the rules first")
 	}
@@ -40,6 +43,22 @@ func (s *Subject) Play(l Loss, real bool) (begin, end []scenario.Step, err error
 	}
 
 	return begin, end, nil
+}
+
+// PlayTime returns how long requests must be sent to a real run in order to see the effect of a loss. That includes the
+// recovery, if one is predicted and comes soon.
+func (l Loss) PlayTime() time.Duration {
+	const (
+		usual   = 8 * time.Second
+		longest = 90 * time.Second
+	)
+
+	outage := time.Duration(l.Seconds * float64(time.Second))
+	if needed := (outage*3/2 + usual/2).Round(time.Second); !l.Lasting && needed <= longest {
+		return max(usual, needed)
+	}
+
+	return usual
 }
 
 func (s *Subject) lacksVolume(d Data) bool { return s.HasBareData(*s.Services.Named(d.Service)) }

@@ -283,13 +283,20 @@ func cutOffEffects(without, with []manager.Status) map[string]Effect {
 	for _, s := range with {
 		for _, i := range s.Imports {
 			_, told := list[s.Path]
-			if from, some := list[i.Path]; some && from.Kind == Lost && !told && s.State == lifecycle.DeployedStarted {
+			usesIt := s.State == lifecycle.DeployedStarted && !slices.ContainsFunc(i.Vars, isPrimaryCheck)
+			if from, some := list[i.Path]; some && from.Kind == Lost && !told && usesIt {
 				list[s.Path] = Effect{Kind: Misled, To: s.State, Reason: i18n.Textf("it still uses %s", i.Path)}
 			}
 		}
 	}
 
 	return list
+}
+
+// isPrimaryCheck reports whether an imported variable lets the importer find out by itself which exporter serves.
+func isPrimaryCheck(v model.Variable) bool {
+	_, local := model.SplitName(v.Name)
+	return local == model.PrimaryCheck && v.Value.Text != ""
 }
 
 // refusalSince returns why an operation was refused at or after the trace entry from, or "" if none was. A failed

@@ -115,6 +115,9 @@ func Measure(ctx context.Context, d, usualLatency time.Duration, get func() erro
 // Words describes the result.
 func (r Result) Words() i18n.Text {
 	switch {
+	case r.Late > 0 && r.Late == r.Failed && !r.Lasting && r.Outage > requestTimeout:
+		return i18n.Textf("%d of %d requests had no answer within %.0f s, and the page recovered after %.0f s",
+			r.Late, r.Requests, requestTimeout.Seconds(), (r.Outage + requestTimeout).Seconds())
 	case r.Late > 0 && r.Late == r.Failed:
 		return i18n.Textf("%d of %d requests had no answer within %.0f s", r.Late, r.Requests, requestTimeout.Seconds())
 	case r.Lasting:
