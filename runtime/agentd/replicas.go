@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/program"
-	"github.com/roboconf/workbench/runtime/plugin/replicas"
+	"github.com/roboconf/workbench/runtime/replicas"
 )
 
 // newBalancer returns the keeper of the load balancer that gives the replicas of a service one address.

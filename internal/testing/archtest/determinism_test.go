@@ -61,6 +61,7 @@ var deterministic = []string{
 	"runtime/status",
 	"runtime/operation",
 	"runtime/barrier",
+	"runtime/replicas",
 	"runtime/manager/reaction",
 	"runtime/manager/schedule",
 	"runtime/message",

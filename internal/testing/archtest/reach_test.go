@@ -20,14 +20,14 @@ const (
 	world = language + machines + `
 		internal/parallel runtime/bus/memory runtime/fault simulator/profile simulator/scenario simulator/trace
 		simulator/failover simulator/property simulator/visitor simulator/whatif simulator runtime/probe runtime/api/planline
-		runtime/api/visit runtime/plan/... `
+		runtime/api/visit runtime/plan/... runtime/replicas `
 	weakPoints = " simulator/weak model/external runtime/target internal/retry internal/codec/javaprops "
 	values     = `
 		internal/codec/javaprops internal/codec/jsoncodec model model/source model/textfile runtime/lifecycle runtime/message `
 	settings = `
 		model model/source model/diag model/near model/textfile model/syntax model/tint model/properties
 		internal/config/targetkeys internal/config internal/config/sshurl internal/config/webrules model/rollout `
-	probing     = "model/measure runtime/probe runtime/probe/... runtime/patch/... runtime/deployment/database "
+	probing     = "model/measure runtime/probe runtime/probe/... runtime/patch/... runtime/deployment/database runtime/replicas "
 	workflows   = " workflow editor/watch github.com/fsnotify/fsnotify golang.org/x/sys internal/gitfiles runtime/sources "
 	dockerfiles = " internal/codec/dockersyntax github.com/moby/buildkit "
 	yaml        = `
@@ -369,7 +369,7 @@ var mayReach = []importRule{
 		runtime/agentd runtime/fsm runtime/agent runtime/eventloop runtime/bus runtime/bus/...
 		runtime/target/userdata runtime/plugin/... runtime/agentd/... internal/testing/wait github.com/rabbitmq/amqp091-go`},
 	{"runtime/agentd/balancing", "it runs the load balancer for the imports of the agent", values + `
-		runtime/fsm runtime/agent runtime/plugin runtime/plugin/...`},
+		runtime/replicas runtime/fsm runtime/agent runtime/plugin runtime/plugin/...`},
 	{"runtime/agentd/dbscan", leaf, ""},
 	{"runtime/agentd/journal", "the journal knows the agent's state machine, but no brokers or recipes", values + `
 		runtime/fsm runtime/agent`},
@@ -491,6 +491,7 @@ var mayReach = []importRule{
 	{"runtime/operation", "it reads and writes operations as text, without executing them", scripts + `
 		model model/bind runtime/lifecycle internal/codec/jsoncodec internal/codec/phrase runtime/message runtime/fsm
 		runtime/manager`},
+	{"runtime/replicas", "agents and the simulator share it", values + "runtime/fsm runtime/agent"},
 	{"runtime/barrier", "it knows versions and states; the manager knows the model, and asks", `
 		model model/source model/scalar internal/codec/jsoncodec runtime/lifecycle runtime/message`},
 	{"runtime/manager/reaction", "it decides about events; the manager knows the instances", `

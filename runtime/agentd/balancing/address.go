@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/runtime/plugin/balancer"
-	"github.com/roboconf/workbench/runtime/plugin/replicas"
+	"github.com/roboconf/workbench/runtime/replicas"
 )
 
 // The load balancer uses ports above those that Linux gives to outgoing connections (ip_local_port_range). It cannot use

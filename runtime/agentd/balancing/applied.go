@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/roboconf/workbench/runtime/agent"
-	"github.com/roboconf/workbench/runtime/plugin/replicas"
+	"github.com/roboconf/workbench/runtime/replicas"
 )
 
 // IsApplied reports whether an instance has applied imports that only differ from those of a view in their replicas.

@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/plugin/balancer"
 	"github.com/roboconf/workbench/runtime/plugin/process"
-	"github.com/roboconf/workbench/runtime/plugin/replicas"
+	"github.com/roboconf/workbench/runtime/replicas"
 )
 
 // openTimeout limits the wait until the load balancer has opened an address.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/runtime/plugin/balancer"
-	"github.com/roboconf/workbench/runtime/plugin/replicas"
+	"github.com/roboconf/workbench/runtime/replicas"
 )
 
 // maxWithdrawn limits the former members that a pool remembers.

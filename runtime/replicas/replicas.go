@@ -55,7 +55,7 @@ type Service struct {
 // Find returns the services whose replicas an instance imports, sorted by prefix and then by their values.
 func Find(v *agent.View) (services []Service) {
 	for _, imports := range v.Imports {
-		if isBalanced(v, imports.Prefix) {
+		if MayFold(v.Component, v.Exports, imports.Prefix) {
 			services = append(services, groupImports(imports)...)
 		}
 	}
@@ -65,15 +65,15 @@ func Find(v *agent.View) (services []Service) {
 	return services
 }
 
-// isBalanced reports whether the imports of a prefix may be folded. The members of a cluster import their own kind, and
-// need the address of each peer.
-func isBalanced(v *agent.View, prefix string) bool {
+// MayFold reports whether the imports of a prefix may be folded for an instance with a component and its exports. The
+// members of a cluster import their own kind, and need the address of each peer.
+func MayFold(component string, exports []model.Variable, prefix string) bool {
 	exportsSame := func(e model.Variable) bool {
 		exported, local := model.SplitName(e.Name)
 		return exported == prefix && local == model.LoadBalancing && model.Balancing(e.Value.Text).IsValid()
 	}
 
-	return model.MayBalance(prefix) && prefix != v.Component && !slices.ContainsFunc(v.Exports, exportsSame)
+	return model.MayBalance(prefix) && prefix != component && !slices.ContainsFunc(exports, exportsSame)
 }
 
 // groupImports returns the services among the imports of one prefix.
@@ -115,6 +115,16 @@ func newService(imp agent.Import, replica Replica) Service {
 
 	s.digest = hex.EncodeToString(sum.Sum(nil)[:6])
 	s.Key = s.Prefix + "-" + s.digest
+
+	return s
+}
+
+// Comparable returns the service with the function Comparable applied to each value.
+func (s Service) Comparable() Service {
+	s.templates = slices.Clone(s.templates)
+	for k := range s.templates {
+		s.templates[k].value.Text = Comparable(s.templates[k].value.Text)
+	}
 
 	return s
 }
