@@ -222,7 +222,7 @@ func (w *World) finishRecipe(c *client, arg uint64) {
 	}
 
 	if r.op == lifecycle.Update && !r.fails && !r.needsRestart {
-		if i := w.lookupCached(c, r.path); i != nil && !i.ignoresUpdates() {
+		if i := w.lookupCached(c, r.path); i != nil && (!i.ignoresUpdates() || i.onlyReplicasDiffer(r.imports)) {
 			i.applied = r.imports
 			w.truth.notifyVisitor(i)
 		}

@@ -37,13 +37,20 @@ func (i *instance) needsRestart(r agent.Run) bool {
 		return false
 	case r.Replace: // A template has changed.
 		return true
-	case p.Run == model.RunImage && !i.traits.Templates:
+	}
+
+	before, after := i.foldImports(i.applied), i.foldImports(r.View.Imports)
+	if r.View.Policy.Run == model.RunImage && !i.traits.Templates {
 		return slices.ContainsFunc(strings.Fields(i.traits.Variables), func(name string) bool {
-			return importedValue(i.applied, name) != importedValue(r.View.Imports, name)
+			return importedValue(before, name) != importedValue(after, name)
 		})
 	}
 
-	return !slices.EqualFunc(i.applied, r.View.Imports, func(a, b agent.Imports) bool {
+	return !sameImports(before, after)
+}
+
+func sameImports(before, after []agent.Imports) bool {
+	return slices.EqualFunc(before, after, func(a, b agent.Imports) bool {
 		return a.Prefix == b.Prefix && slices.EqualFunc(a.From, b.From, sameImport)
 	})
 }

@@ -230,6 +230,7 @@ func (w *World) routesOf(i *instance, list agent.Imports) (routes []route) {
 		r := &routes[at]
 		r.Last = from.Path
 		r.weighted = weight != ""
+		r.Retried = i.isBalanced(from)
 
 		if weight != "0" {
 			r.To = append(r.To, w.endpointOf(from))

@@ -2,7 +2,7 @@
 //
 // A visitor is a simulated HTTP client. Its request enters at any entry, which is a process that clients call directly.
 // Each process passes the request on to any endpoint of each of its calls. Nothing retries, except the load balancers
-// that Visitor.Retry names and the calls of Visitor.Assume.
+// that Visitor.Retry names, the calls that are Retried, and those of Visitor.Assume.
 package visitor
 
 import (
@@ -37,6 +37,8 @@ type Address struct{ Prefix, IP, Port string }
 type Call struct {
 	To   []Endpoint
 	Last string // the path of an endpoint that the call had most recently
+	// Retried means that the call goes to another endpoint if one does not answer.
+	Retried bool
 
 	byName bool // see Assume
 }
@@ -374,7 +376,7 @@ func (v *Visitor) findFailureBehind(n *node) *node {
 // tryReroute returns true if a process can retry a call at another endpoint that answers, and records that in
 // v.rerouted.
 func (v *Visitor) tryReroute(n *node, call int) bool {
-	if !n.Calls[call].byName && !slices.Contains(v.balancers, n.Component) {
+	if c := n.Calls[call]; !c.Retried && !c.byName && !slices.Contains(v.balancers, n.Component) {
 		return false
 	}
 
