@@ -129,7 +129,8 @@ var modelRules = []ruleFunc{
 	checkInstanceNames, checkInstanceParents, checkInstanceValues,
 	checkSharedPorts, checkUnsatisfiedImports, checkSavedData, checkInstanceLimit,
 	checkUnresolvedValues, checkConsumers, checkSecondSources, checkOneImagePerMachine, checkReplicatedImages,
-	checkClusters, checkCommandFiles, checkRuleParameters, checkRuleComponents,
+	checkClusters, checkSharedCalls, checkBalancedImports,
+	checkCommandFiles, checkRuleParameters, checkRuleComponents,
 	checkRuleQuantities, checkScaleRules, checkUnboundedRules, checkAllConditions,
 	checkOppositeRules, checkCloseThresholds, checkProbeComponents, checkProfileNames, checkDeployable,
 }

@@ -390,6 +390,7 @@ var frenchPhrases = map[string]string{
 	"Give it a default":                            "Lui donner une valeur par défaut",
 	"Give it to %s":                                "La donner à %s",
 	"Import %s":                                    "Importer %s",
+	"Share the calls among the replicas of %s":     "Répartir les appels entre les réplicas de %s",
 	"Import each variable by its name":             "Importer chaque variable par son nom",
 	"Import every variable":                        "Importer toutes les variables",
 	"Import it from %s":                            "L'importer depuis %s",

@@ -47,6 +47,7 @@ type Dependency struct {
 	From, To string // names of services
 	Prefixes []string
 	Optional bool // all those imports are optional
+	Spread   Spread
 }
 
 // Map holds the services of an application in the order of their declaration. It is immutable.
@@ -78,6 +79,7 @@ func Of(app *model.Application) *Map {
 
 	m.classifyServices(app)
 	m.findDependencies(app.Graph, g.members)
+	m.findSpreads(app)
 	m.guessDependencies(app.Traits)
 
 	return m
