@@ -180,6 +180,14 @@ func (ed *serviceEditor) connectWithAddress(from, to *services.Service) {
 		entries = append(entries, to.Component+".port")
 	}
 
+	isBalanced := ed.exportBalancing(from, to)
+	if isBalanced {
+		entries = append(entries, to.Component+"."+model.LoadBalancing)
+		if _, hasPrimary := ed.findExport(to.Component, model.PrimaryCheck); hasPrimary {
+			entries = append(entries, to.Component+"."+model.PrimaryCheck)
+		}
+	}
+
 	ed.addEntries(from.Component, "imports", entries...)
 
 	if to.Job {
@@ -189,7 +197,7 @@ func (ed *serviceEditor) connectWithAddress(from, to *services.Service) {
 
 	ed.checkSharedNetwork(from, to)
 
-	variable, value := ed.addressOf(from, to)
+	variable, value := ed.addressOf(from, to, isBalanced)
 	// the app package turns upper-case imports into environment variables
 	if ed.runsProcfile(from.Component) && ed.packageOf(to.Component) == nil {
 		if _, ok := ed.findExport(to.Component, variable); !ok {
@@ -265,13 +273,13 @@ func (ed *serviceEditor) noteConnection(from *services.Service, variable string,
 }
 
 // addressOf returns the name and the value of the environment variable in which the service from finds the service to.
-// The value may contain template tags for imported variables.
-func (d *Draft) addressOf(from, to *services.Service) (variable, value string) {
+// The value may contain template tags for imported variables. isBalanced means that from imports load_balancing.
+func (d *Draft) addressOf(from, to *services.Service, isBalanced bool) (variable, value string) {
 	host := templateTag(to.Component, "ip")
 	port := templateTag(to.Component, "port")
 
 	spec, fromImage := d.Model().Images[to.Component], d.Model().Images[from.Component] != nil
-	if spec != nil {
+	if spec != nil && !isBalanced {
 		if aliases := spec.List(image.KeyAliases); fromImage && len(aliases) > 0 { // the alias resolves to all replicas
 			host = aliases[0]
 		}

@@ -53,6 +53,10 @@ func (d *Draft) SetCount(ctx context.Context, name string, count int) error {
 		}
 	}
 
+	if count > len(s.Copies) {
+		ed.shareCalls(s)
+	}
+
 	for n := len(s.Copies); n > count && ed.err == nil; n-- {
 		ed.removeReplica(s, s.Copies[n-1])
 	}

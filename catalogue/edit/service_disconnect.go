@@ -59,7 +59,7 @@ func (ed *serviceEditor) disconnect(from, to *services.Service) {
 			continue
 		}
 
-		_, address := ed.addressOf(from, to)
+		_, address := ed.addressOf(from, to, false) // A balanced address mentions the prefix.
 		ed.dropVariables(component, l.Prefix, address)
 		ed.dropImports(component, l.Prefix)
 		ed.leaveBinding(l.To, component)
@@ -141,6 +141,7 @@ func (ed *serviceEditor) dropAddressExports(component string) {
 		return ed.importsPrefix(c.Name, component)
 	}) && ed.packageOf(component) == nil {
 		ed.removeEntries(component, "exports", `^[A-Z0-9_]+_(URL|URI|HOST|ADDRESS) = .*\$\(ip\)`)
+		ed.removeEntries(component, "exports", `^`+model.LoadBalancing+` = (http|tcp)$`)
 	}
 }
 

@@ -115,7 +115,7 @@ func TestImagesGetVariablesAndKeepVolumes(t *testing.T) {
 	p.change(own(Own{Name: "web", Image: "nginx", Port: 80, Needs: []string{"db", "api", "cache"}}))
 	p.has(recipe, "env.DATABASE_URL = postgresql://postgres:a%2Fb@db:5432/postgres", "env.REDIS_URL = {{redis_0_url}}")
 	p.change(renames("api", "api-two"))
-	p.has(recipe, "env.API_URL = http://api:{{Api_two_0_port}}")
+	p.has(recipe, "env.API_URL = http://{{Api_two_0_ip}}:{{Api_two_0_port}}")
 	p.has(mainInstances, "name: api;")
 	p.refuses(counts("db", 2), "would not have the data")
 	p.write(recipe, p.files()[recipe]+"volumes = files:/data\n")
