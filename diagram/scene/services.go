@@ -44,12 +44,16 @@ func (f *Folded) Shows(app *model.Application) bool {
 
 	oldGraph := f.app.Graph
 	newGraph := app.Graph
-	samePort := func(a, b model.Variable) bool { return a.Value == b.Value || !strings.HasSuffix(a.Name, ".port") }
+	looksSame := func(a, b model.Variable) bool {
+		_, local := model.SplitName(a.Name)
+		return a.Value == b.Value || (local != "port" && local != model.LoadBalancing)
+	}
+
 	for _, s := range f.Services.Services {
 		a := oldGraph.Component(s.Component)
 		b := newGraph.Component(s.Component)
 		if s.Job != newGraph.Policy(s.Component).Job ||
-			(a != nil && b != nil && !slices.EqualFunc(oldGraph.Exports(a), newGraph.Exports(b), samePort)) {
+			(a != nil && b != nil && !slices.EqualFunc(oldGraph.Exports(a), newGraph.Exports(b), looksSame)) {
 			return false
 		}
 	}
@@ -182,7 +186,7 @@ func (f *Folded) addEdges(g *model.Graph, find model.Finder, translate translato
 
 	for _, d := range f.Services.Dependencies {
 		needs[d.From] = append(needs[d.From], d)
-		add(edgeOf(g, find, d, byName[d.To], translate))
+		add(withSpread(edgeOf(g, find, d, byName[d.To], translate), d.Spread, translate))
 	}
 
 	for _, d := range f.Services.Guessed {
@@ -234,6 +238,19 @@ func edgeOf(
 	if first == "ip" || d.Prefixes == nil {
 		e.Label = cmp.Or(string(to.Kind), translate("uses"))
 		e.Obvious = true
+	}
+
+	return e
+}
+
+// withSpread returns an edge whose label also says which replicas get the calls, if that is known.
+func withSpread(e diagram.Edge, spread services.Spread, translate translator) diagram.Edge {
+	switch spread {
+	case services.ToAll:
+		e.Label = translate(i18n.Textf("%s, shared", e.Label))
+	case services.ToFirst:
+		e.Label = translate(i18n.Textf("%s, first only", e.Label))
+		e.Obvious = false
 	}
 
 	return e

@@ -68,3 +68,31 @@ func TestNamedHostsGetMarkedLines(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+func TestLinesSayWhichReplicasGetTheCalls(t *testing.T) {
+	for _, c := range []struct{ exports, run, count, want string }{
+		{", load_balancing = http", "web $Users_0_ip", "2", ":80, shared"},
+		{"", "web $Users_0_ip", "2", ":80, first only"},
+		{"", "web $Users_size $Users_0_ip", "2", ":80"},
+		{", load_balancing = http", "web $Users_0_ip", "1", ":80"},
+	} {
+		file := func(text string) *fstest.MapFile {
+			return &fstest.MapFile{Data: []byte(strings.NewReplacer("{", "{\n", ";", ";\n", "}", "}\n").Replace(text))}
+		}
+
+		app := load.Dir(fstest.MapFS{
+			"descriptor/application.properties": file("name = a\nversion = 1\ngraph-entry-point = a.graph\n" +
+				"instance-entry-point = a.instances\n"),
+			"graph/a.graph": file(`VM { installer: target; children: Web, Users; }
+				Web { installer: script; imports: Users.*; }
+				Users { installer: script; exports: ip, port = 80` + c.exports + "; }"),
+			"graph/Web/recipe.properties": file("run = " + c.run + "\n"),
+			"instances/a.instances": file(`instance of VM { name: web; instance of Web { name: web; } }
+				instance of VM { name: users; count: ` + c.count + "; instance of Users { name: users; } }"),
+		}, load.Options{}, nil).App
+
+		if got := (Key{App: app}).Fold(i18n.Text.String).Graph.Edges[0].Label; got != c.want {
+			t.Errorf("%+v: the label is %q", c, got)
+		}
+	}
+}
