@@ -37,17 +37,41 @@ func (wp *weakPointController) whyCannotPlay() i18n.Text {
 // playLoss causes a loss in the run, shows what visitors notice, and ends the fault.
 func (wp *weakPointController) playLoss(l weak.Loss) {
 	rc := wp.runs
-	begin, end, err := wp.subject.Play(l, rc.sim == nil)
+	begin, _, err := wp.subject.Play(l, rc.sim == nil)
 	switch off := wp.whyCannotPlay(); {
 	case off != "":
 		wp.message = pane.ShowStatus{Text: off}
 	case err != nil:
 		wp.message = errorStatus(err)
 	case rc.sim != nil:
-		wp.playInSimulation(l, begin, end)
+		wp.playInSimulation(l)
 	default:
-		rc.confirmSteps(begin, func() { wp.playInLab(l, begin, end) })
+		rc.confirmSteps(begin, func() { wp.playInLab(l) })
 	}
+}
+
+// aimedLoss is a loss in the list with the replica on which it is played.
+type aimedLoss struct {
+	listed, played weak.Loss
+	begin, end     []scenario.Step
+}
+
+// aim chooses the replica of the run on which a loss is played.
+func (wp *weakPointController) aim(l weak.Loss, primaries []string) aimedLoss {
+	rc := wp.runs
+	a := aimedLoss{listed: l, played: wp.subject.Aim(l, rc.run.View().Statuses, primaries)}
+	a.begin, a.end, _ = wp.subject.Play(a.played, rc.sim == nil) // playLoss has reported an error.
+
+	return a
+}
+
+// describe returns an observation, with the replica that was lost if the loss stands for several.
+func (a aimedLoss) describe(observation i18n.Text) i18n.Text {
+	if a.listed.Alike == nil && a.listed.Role == "" {
+		return observation
+	}
+
+	return i18n.Textf("without %s, %s", a.played.Path, observation)
 }
 
 // showPlayResult shows in the list of weak points what was observed while a loss was played.
@@ -56,12 +80,13 @@ func (wp *weakPointController) showPlayResult(l weak.Loss, observation i18n.Text
 }
 
 // playInSimulation injects the fault of a loss into the simulation, and ends it once the simulation is at rest.
-func (wp *weakPointController) playInSimulation(l weak.Loss, begin, end []scenario.Step) {
+func (wp *weakPointController) playInSimulation(l weak.Loss) {
 	rc := wp.runs
 	sim := wp.runs.sim
 	subject := wp.subject
+	aimed := wp.aim(l, sim.Primaries())
 	visitor := subject.Instruct(sim.Visit())
-	rc.executeSteps(begin)
+	rc.executeSteps(aimed.begin)
 	wp.showPlayResult(l, "no result yet")
 
 	wp.checkFault = func() {
@@ -70,8 +95,8 @@ func (wp *weakPointController) playInSimulation(l weak.Loss, begin, end []scenar
 			wp.showPlayResult(l, "")
 		} else if sim.AtRest() {
 			wp.checkFault = nil
-			wp.showPlayResult(l, subject.Judge(l, visitor).Words())
-			rc.executeSteps(end)
+			wp.showPlayResult(l, aimed.describe(subject.Judge(l, visitor).Words()))
+			rc.executeSteps(aimed.end)
 		}
 	}
 }
@@ -92,7 +117,7 @@ func (wp *weakPointController) askForPage(l weak.Loss, title i18n.Text) {
 
 // playInLab injects the fault of a loss into the lab and sends requests to the chosen page. It ends the fault after the
 // last request.
-func (wp *weakPointController) playInLab(l weak.Loss, begin, end []scenario.Step) {
+func (wp *weakPointController) playInLab(l weak.Loss) {
 	rc := wp.runs
 	run := wp.runs.run
 
@@ -103,7 +128,13 @@ func (wp *weakPointController) playInLab(l weak.Loss, begin, end []scenario.Step
 	}
 
 	var latency time.Duration
+	var primaries []string
+	checks := weak.PrimaryChecks(run.View().Statuses)
 	get := func(ctx context.Context, _ func(i18n.Text)) error {
+		if l.Role != "" {
+			primaries = poll.Primaries(ctx, checks)
+		}
+
 		start := wp.cfg.Now()
 		err := poll.Get(ctx, url)
 		latency = wp.cfg.Now().Sub(start)
@@ -120,8 +151,9 @@ func (wp *weakPointController) playInLab(l weak.Loss, begin, end []scenario.Step
 			return
 		}
 
-		before, _ := run.View().Status(l.Path)
-		rc.executeSteps(begin)
+		aimed := wp.aim(l, primaries)
+		before, _ := run.View().Status(aimed.played.Path)
+		rc.executeSteps(aimed.begin)
 
 		wp.playing = true
 		wp.showPlayResult(l, "no result yet")
@@ -136,15 +168,16 @@ func (wp *weakPointController) playInLab(l weak.Loss, begin, end []scenario.Step
 					return
 				}
 
-				after, _ := run.View().Status(l.Path)
+				after, _ := run.View().Status(aimed.played.Path)
 				if after.Since.Equal(before.Since) && len(run.View().Faults) == 0 {
 					wp.showPlayResult(l, "the fault did not happen; see the timeline")
 				} else {
-					wp.showPlayResult(l, i18n.Textf("GET /%s: %s. P tries another page", wp.page, seen.Words()))
+					result := i18n.Textf("GET /%s: %s. P tries another page", wp.page, seen.Words())
+					wp.showPlayResult(l, aimed.describe(result))
 					rc.recordLoss(l, seen)
 				}
 
-				rc.executeSteps(end)
+				rc.executeSteps(aimed.end)
 			})
 		})
 	})

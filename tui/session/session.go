@@ -56,6 +56,7 @@ type World interface {
 	Instances() []*model.Instance
 	Visit() *visitor.Visitor
 	Restarts(path string) int
+	Clusters() []simulator.ClusterStatus
 	Deeds() []simulator.Deed
 	Replay(deeds []simulator.Deed, entry int) int
 }
