@@ -283,6 +283,14 @@ func (g *Graph) IsMachine(c *Component) bool {
 	return strings.EqualFold(g.Installer(c), MachineInstaller)
 }
 
+// ExportsVariable reports whether a component exports a variable with a local name.
+func (g *Graph) ExportsVariable(component, local string) bool {
+	return slices.ContainsFunc(g.Exports(g.Component(component)), func(v Variable) bool {
+		prefix, name := SplitName(v.Name)
+		return prefix == component && name == local
+	})
+}
+
 // Exports returns the exports of c under their full names, sorted by full name (MOD-72).
 func (g *Graph) Exports(c *Component) []Variable {
 	if i := g.rankOfComponent(c); i != noRank {

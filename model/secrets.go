@@ -7,6 +7,10 @@ import (
 	"strings"
 )
 
+// ClusterSecret is the name of a generated secret that has the same value in all instances of its component, so that the
+// members of a cluster can recognise each other.
+const ClusterSecret = "cluster_secret"
+
 // RandomSecret reports whether a variable is declared with random[secret], in any letter case.
 func (v Variable) RandomSecret() bool { return v.Random && strings.EqualFold(v.Kind, "secret") }
 

@@ -170,7 +170,30 @@ func (g *Graph) exportsOf(i int32) []Variable {
 	}
 
 	g.exportUnderOwnName(i, &t, inherited, overridden)
+	t.spreadPrimaryCheck(c.Name, inherited)
+
 	return t.sorted()
+}
+
+// spreadPrimaryCheck applies step 5 of MOD-72. A component that names its primary also does so under each inherited
+// prefix with an address, because no importer could use a standby.
+func (t *variableTable) spreadPrimaryCheck(owner string, inherited int) {
+	if t.find(owner+"."+PrimaryCheck) < 0 {
+		return
+	}
+
+	for k := range inherited {
+		prefix, local := SplitName(t.vars[k].Name)
+		if local != "ip" || !MayBalance(prefix) {
+			continue
+		}
+
+		for _, name := range []string{LoadBalancing, PrimaryCheck} {
+			if own := t.find(owner + "." + name); own >= 0 && t.find(prefix+"."+name) < 0 {
+				t.put(prefix+"."+name, t.vars[own])
+			}
+		}
+	}
 }
 
 // maxExportCount returns the maximum number of variables that a component exports: the inherited variables, each of

@@ -1,7 +1,9 @@
 package check
 
 import (
+	"maps"
 	"strconv"
+	"strings"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
@@ -21,6 +23,7 @@ func checkClusters(s *checker) (found []diag.Problem) {
 
 	for _, cluster := range services.Clusters(s.app) {
 		found = append(found, s.checkClusterKeys(cluster)...)
+		found = append(found, s.checkBindingsOfMembers(cluster)...)
 
 		count := len(cluster.Members)
 		if cluster.Majority && (count < minQuorumMembers || count%2 == 0) {
@@ -73,4 +76,42 @@ func (s *checker) checkClusterKeys(cluster *services.Cluster) (found []diag.Prob
 	}
 
 	return found
+}
+
+// checkBindingsOfMembers reports the bindings of a cluster with a primary that another member lacks, or has with other
+// values. Each name is reported once.
+func (s *checker) checkBindingsOfMembers(cluster *services.Cluster) (found []diag.Problem) {
+	reported := map[string]bool{}
+	for _, member := range cluster.Members {
+		for _, binding := range model.Find(s.app.Instances, member).Children {
+			if model.ForOverride(s.graph, binding) == nil || reported[binding.Name] {
+				continue
+			}
+
+			path := member + "/" + binding.Name
+			for _, twin := range services.Twins([]*services.Cluster{cluster}, path) {
+				if !reported[binding.Name] && !isSameBinding(binding, model.Find(s.app.Instances, twin)) {
+					reported[binding.Name] = true
+					found = append(found, problemOnInstance(diag.XUnequalMembers, path, binding,
+						detail(diag.KindName, model.Parent(twin))))
+				}
+			}
+		}
+	}
+
+	return found
+}
+
+// isSameBinding reports whether two instances have the same component and values. other may be nil.
+func isSameBinding(binding, other *model.Instance) bool {
+	valuesOf := func(i *model.Instance) map[string]string {
+		values := map[string]string{}
+		for _, o := range i.Overrides {
+			values[o.Name] = strings.Join(strings.Fields(o.Value), " ")
+		}
+
+		return values
+	}
+
+	return other != nil && other.Component == binding.Component && maps.Equal(valuesOf(binding), valuesOf(other))
 }

@@ -405,6 +405,7 @@ const (
 	XTrailingComma             Code = "X_TRAILING_COMMA"
 	XTwoImages                 Code = "X_TWO_IMAGES"
 	XUnboundExternalPrefix     Code = "X_UNBOUND_EXTERNAL_PREFIX"
+	XUnequalMembers            Code = "X_UNEQUAL_MEMBERS"
 	XUnknownConfigFile         Code = "X_UNKNOWN_CONFIG_FILE"
 	XUnknownDescriptorKey      Code = "X_UNKNOWN_DESCRIPTOR_KEY"
 	XUnknownDSL                Code = "X_UNKNOWN_DSL"

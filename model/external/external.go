@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/services"
 )
 
 // Bindings returns the paths of the instances that a URL can replace.
@@ -52,7 +53,7 @@ func Check(app *model.Application, path, url string) diag.Phrase {
 func Apply(
 	app *model.Application, values, urls map[string]string,
 ) (with *model.Application, notes []string, err error) {
-	with, unknown := app.WithValues(values)
+	with, unknown := app.WithValues(withValuesOfTwins(app, values))
 	if len(unknown) > 0 {
 		const text = "sets %s, which no instance exports; roboconf check suggests names"
 		return nil, nil, i18n.Errorf(text, strings.Join(unknown, ", "))
@@ -74,8 +75,14 @@ func Bind(app *model.Application, urls map[string]string) (with *model.Applicati
 	}
 
 	changed := *app
-	paths := slices.Sorted(maps.Keys(urls))
-	for _, path := range paths {
+	clusters := services.Clusters(app)
+
+	var paths []string // of the bindings that are removed
+	for _, path := range slices.Sorted(maps.Keys(urls)) {
+		if slices.Contains(paths, path) {
+			return nil, nil, i18n.Errorf("bind %s: the same binding is already bound on another member of its cluster", path)
+		}
+
 		binding := model.Find(app.Instances, path)
 		if binding == nil || !strings.HasPrefix(path, "/") || !isBinding(app, path, binding) {
 			return nil, nil, i18n.Errorf("bind %s: there is no such binding; roboconf check suggests names", path)
@@ -87,7 +94,11 @@ func Bind(app *model.Application, urls map[string]string) (with *model.Applicati
 		}
 
 		addStandIns(&changed, path, binding, values)
-		changed.Instances = withInstanceReplaced(changed.Instances, path, nil)
+		for _, removed := range append([]string{path}, existingTwins(app, clusters, path)...) {
+			changed.Instances = withInstanceReplaced(changed.Instances, removed, nil)
+			paths = append(paths, removed)
+		}
+
 		notes = append(notes, fmt.Sprintf("= %s is the external service at %s, port %s",
 			path, values["ip"], values["port"]))
 	}
@@ -95,6 +106,14 @@ func Bind(app *model.Application, urls map[string]string) (with *model.Applicati
 	absent := slices.Clone(paths)
 	for _, path := range paths {
 		if top := highestUnusedAncestor(&changed, path); top != "" {
+			changed.Instances = withInstanceReplaced(changed.Instances, top, nil)
+			absent = append(absent, top)
+			notes = append(notes, fmt.Sprintf("= %s is left out, because it has no other binding", top))
+		}
+	}
+
+	for _, cluster := range clusters {
+		for _, top := range unusedHelpers(&changed, cluster) {
 			changed.Instances = withInstanceReplaced(changed.Instances, top, nil)
 			absent = append(absent, top)
 			notes = append(notes, fmt.Sprintf("= %s is left out, because it has no other binding", top))
@@ -167,6 +186,8 @@ func standInType(g *model.Graph, path string, binding *model.Component, values m
 		_, local := model.SplitName(v.Name)
 		if value, given := values[local]; given {
 			c.Exports = append(c.Exports, model.Variable{Name: v.Name, Value: model.Text(value)})
+		} else if local == model.LoadBalancing || local == model.PrimaryCheck { // the URL is the one address
+			c.Exports = append(c.Exports, model.Variable{Name: v.Name, Value: model.Text("")})
 		}
 	}
 

@@ -52,29 +52,31 @@ func usualName(g *model.Graph, s *Service) string {
 }
 
 // nameOfCluster returns the name of the program that a cluster runs, or "" if the usual name does that. That is the
-// known server that its component extends, or the member that runs on a helper without a process.
+// known server that its component extends, or the member that runs on a helper without a process. It only reads the
+// graph, because a manager must find the same name, and does not know the cluster keys of recipes.
 func nameOfCluster(g *model.Graph, s *Service) string {
-	if s.Cluster == nil {
+	c := g.Component(s.Component)
+	if c == nil {
 		return ""
 	}
 
-	if s.Cluster.Component != s.Component {
-		member := path.Base(s.Cluster.Members[0])
+	declaresChildWith := func(variable string) int {
+		return slices.IndexFunc(c.Children, func(child model.Ref) bool { return g.ExportsVariable(child.Name, variable) })
+	}
 
-		switch {
-		case g.Policy(s.Component).Service():
-			return ""
-		case strings.HasSuffix(normalizeName(s.Cluster.Component), normalizeName(member)):
+	parts := s.Copies[0].Parts
+	if at := declaresChildWith(model.ClusterSecret); at >= 0 && len(parts) == 1 && !g.Policy(c.Name).Service() {
+		member, component := path.Base(parts[0]), c.Children[at].Name
+		if strings.HasSuffix(normalizeName(component), normalizeName(member)) {
 			return member
 		}
 
-		return strings.ToLower(s.Cluster.Component)
+		return strings.ToLower(component)
 	}
 
-	// An application that extends a package's component for a second cluster keeps its own name for it.
-	supers := g.Supers(g.Component(s.Component))
-	if len(supers) > 1 && KindOf(s.Component, "") == "" && KindOf(supers[1].Name, "") != "" {
-		return strings.ToLower(supers[1].Name)
+	extendsKnownServer := KindOf(c.Name, "") == "" && KindOf(c.Extends.Name, "") != ""
+	if extendsKnownServer && declaresChildWith(model.PrimaryCheck) >= 0 {
+		return strings.ToLower(c.Extends.Name)
 	}
 
 	return ""

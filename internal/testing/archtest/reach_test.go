@@ -316,7 +316,7 @@ var mayReach = []importRule{
 	{"model/debian", stdOnly, ""},
 	{"model/decl", stdOnly, "model model/near model/source model/diag model/textfile model/syntax"},
 	{"model/diag", stdOnly, "model/source"},
-	{"model/external", "it changes a model, with its commands and jobs", scripts + "model"},
+	{"model/external", "it changes a model, with its commands and jobs", scripts + "model model/bind model/services"},
 	{
 		"model/image",
 		stdOnly,
