@@ -28,3 +28,30 @@ func TestInstancesOfAnImageAreReplicas(t *testing.T) {
 		t.Errorf("the replicas of the database are %q", got)
 	}
 }
+
+func TestMembersOfAClusterShareItsSecrets(t *testing.T) {
+	app := App{Graph: model.NewGraph([]*model.Component{
+		{Name: "Etcd"},
+		{Name: "Binding"},
+		{Name: "SharedBinding", Extends: model.Ref{Name: "Binding"}, Exports: []model.Variable{{Name: model.PrimaryCheck}}},
+	}, nil)}
+
+	for _, machine := range []struct{ name, binding string }{{"a", "Binding"}, {"b", "SharedBinding"}, {"c", "SharedBinding"}} {
+		app.Instances = append(app.Instances, &model.Instance{Name: machine.name, Children: []*model.Instance{
+			{Name: "etcd", Component: "Etcd"},
+			{Name: "shop", Component: machine.binding},
+			{Name: "blog", Component: machine.binding},
+		}})
+	}
+
+	for ref, want := range map[model.SecretRef][]string{
+		{Path: "/b/etcd", Name: model.ClusterSecret}: {"/a/etcd", "/b/etcd", "/c/etcd"},
+		{Path: "/b/etcd", Name: "password"}:          nil,
+		{Path: "/c/shop", Name: "password"}:          {"/a/shop", "/b/shop", "/c/shop"}, // a is about to join
+		{Path: "/a/shop", Name: "password"}:          nil,
+	} {
+		if got := membersOf(app, ref); !slices.Equal(got, want) {
+			t.Errorf("%s is shared by %q, want %q", ref, got, want)
+		}
+	}
+}

@@ -112,6 +112,10 @@ func (s *secretServer) valueFor(app App, machine string, id message.SecretID) (s
 	switch cfg := &s.m.cfg; {
 	case ref.Generated() && cfg.GeneratedSecret != nil:
 		ref.Path = permanentPath(owner, ref.Path)
+		if members := membersOf(owner, ref); members != nil {
+			return s.clusterValue(id.App, ref, members)
+		}
+
 		return cfg.GeneratedSecret(id.App, ref, replicasOf(owner, ref.Path)...)
 	case !ref.Generated() && cfg.InstanceSecret != nil:
 		return cfg.InstanceSecret(id.App, uses)
@@ -132,18 +136,11 @@ func permanentPath(app App, path string) string {
 	return path
 }
 
-// replicasOf returns the permanent instances that may get the requests for an instance: those of the same image, or
-// those behind the same load balancer. Each of them must accept the sessions and tokens that the others have signed.
+// replicasOf returns the permanent instances that may get the requests for an instance.
 func replicasOf(app App, path string) (replicas []string) {
-	own := model.Find(app.Instances, path)
-	if own == nil {
-		return nil
-	}
-
 	g := app.Graph
-	facet := g.Facet(agent.BackendPrefix)
-	isBalanced := facet != nil && g.HasFacet(g.Component(own.Component), facet)
-	if !isBalanced && !g.Policy(own.Component).Image {
+	own := model.Find(app.Instances, path)
+	if own == nil || !sharesRequests(g, own.Component) {
 		return nil
 	}
 
@@ -155,6 +152,15 @@ func replicasOf(app App, path string) (replicas []string) {
 	}
 
 	return replicas
+}
+
+// sharesRequests reports whether any instance of a component may get a request: it is an image, or it is behind a load
+// balancer. Each instance must then accept the passwords of the others, and the sessions and tokens that they have signed.
+func sharesRequests(g *model.Graph, component string) bool {
+	facet := g.Facet(agent.BackendPrefix)
+	isBackend := facet != nil && g.HasFacet(g.Component(component), facet)
+
+	return isBackend || g.ExportsVariable(component, model.LoadBalancing) || g.Policy(component).Image
 }
 
 // secretUses returns the variables of an application that contain secrets, by reference. The result is cached until the
