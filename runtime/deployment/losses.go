@@ -55,6 +55,7 @@ func (p *planner) findLosses(
 
 		switch w, isImage := images[step.Path]; {
 		case st.Surge, isJobRemains(c.Before, step.Path), i != nil && isDisposable(c.Before.Graph, i, disposable):
+		case slices.Contains(c.Diff.KeepsData, step.Path):
 		case len(left) > 0:
 			c.losses[step.Number] = i18n.Textf("it no longer mounts %s", api.Few(left))
 			notes = append(notes, planline.Warningf(

@@ -32,7 +32,8 @@ type exporter struct {
 
 // isBindingReplaced reports whether a binding in a new instance replaces a binding in the removed instance.
 func (p *planner) isBindingReplaced(rem removal) bool {
-	return slices.ContainsFunc(p.additions, func(add addition) bool { return p.takesOverBinding(add, rem) })
+	return !p.isJoining(rem.path) &&
+		slices.ContainsFunc(p.additions, func(add addition) bool { return p.takesOverBinding(add, rem) })
 }
 
 // predecessorSteps returns the numbers of the steps that remove the instances whose bindings or ports a new instance
@@ -133,7 +134,7 @@ func (p *planner) rerunOf(path, component string) (r rerun, found bool) {
 		from, to := p.findExporters(path, component, need.Prefix)
 		stays := func(e exporter) bool {
 			return slices.ContainsFunc(to, func(o exporter) bool {
-				return o.path == e.path && o.component == e.component
+				return o.path == e.path && (o.component == e.component || p.isJoining(e.path))
 			})
 		}
 		allReplaced := len(from) > 0 && len(to) > 0 && !slices.ContainsFunc(from, stays)

@@ -31,7 +31,7 @@ func (o *orderer) findFloors() {
 		p := m.firstInstance()
 		g := o.graphOf(p)
 		c := p.decl.Component
-		if !g.IsMachine(g.Component(c)) && !g.Policy(c).Job && o.usesDefaultLine(c) {
+		if !g.IsMachine(g.Component(c)) && !g.Policy(c).Job && o.usesDefaultLine(c) && !o.isInColdCluster(p) {
 			members[c] = append(members[c], k)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/model/services"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -112,6 +113,7 @@ func findDifferences(want Want, have Have) *planner {
 		p.removedPaths[rem.path] = true
 	}
 
+	p.findClusters()
 	p.findRestarts()
 	p.markReplaced()
 	p.findReruns()
@@ -168,6 +170,10 @@ type planner struct {
 	outdated, replaced []string
 	// machines has the paths of the existing machines. It is nil until machineOf needs it.
 	machines map[string]bool
+
+	clusters []*services.Cluster
+	// joining and leaving have the paths of the servers that become members of a cluster, and single servers again.
+	joining, leaving []string
 
 	// misfitSteps has the numbers of the Remove steps that must precede the change of the graph.
 	misfitSteps []int

@@ -25,6 +25,8 @@ type stepWriter struct {
 	deferred []int
 	// defersWaits is true while the starts of the current move are deferred.
 	defersWaits bool
+	// defersClusterWaits is true while the current move starts a part of a cold cluster.
+	defersClusterWaits bool
 	// started has the paths of the instances that have started with the new files.
 	started map[string]bool
 	drafts  []draftPhase
@@ -39,7 +41,9 @@ func (o *orderer) writeSteps(result search.Result) []Phase {
 		o.addToCounts(w.running, u.before, 1)
 	}
 
-	moves := result.Moves
+	w.closeClusters()
+
+	moves := slices.Clone(result.Moves)
 	for ; len(moves) > 0 && o.groups[moves[0].Group].First && !moves[0].Up; moves = moves[1:] {
 		w.writeMove(moves[0])
 	}
@@ -66,14 +70,23 @@ func (o *orderer) writeSteps(result search.Result) []Phase {
 		}
 	}
 
+	lastColdStart := o.gatherColdStarts(moves)
 	for k, move := range moves {
 		w.defersWaits = o.mayNeedLater(move, moves[k+1:])
+		w.defersClusterWaits = o.isColdStart(move)
+
+		if move.Down && o.joinsCluster(move) {
+			w.awaitQuorums()
+		}
+
 		w.writeMove(move)
 
-		if w.deferred != nil && o.imagesBroughtBack(moves[k+1:]) == nil {
+		if k == lastColdStart || (k > lastColdStart && o.imagesBroughtBack(moves[k+1:]) == nil) {
 			w.resumeWaits()
 		}
 	}
+
+	w.defersClusterWaits = false
 
 	w.restartClients()
 	w.writeFinalSteps(result.Unresolved)
@@ -107,7 +120,9 @@ func (w *stepWriter) writeBatch(add func()) {
 		}
 	}
 
-	if w.defersWaits {
+	if w.defersClusterWaits {
+		w.deferClusterWaits(w.steps[first:])
+	} else if w.defersWaits {
 		w.deferWaits(w.steps[first:])
 	}
 

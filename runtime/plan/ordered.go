@@ -25,6 +25,9 @@ type orderer struct {
 	// staying counts the serving instances of each component that are not removed.
 	staying map[string]int
 
+	// coldMembers has the paths of the members of the clusters that do not work when the plan begins to start instances.
+	coldMembers []string
+
 	// types caches the results of typesOf.
 	types map[string][]string
 	// changing has the components whose instances are either old or new.
@@ -97,6 +100,7 @@ func makeOrderedPlan(want Want, have Have, lines []rollout.Line) Plan {
 		types:   map[string][]string{},
 	}
 	o.countServing()
+	o.findColdMembers()
 	moved := o.movedBindings() // This comes first, because findUnits moves the removals into the units.
 	o.findUnits()
 
@@ -188,15 +192,16 @@ func (o *orderer) buildPlan(result search.Result) Plan {
 	phases := o.writeSteps(result)
 
 	p := Plan{
-		Steps:    o.steps,
-		Refused:  o.refused,
-		Kept:     o.kept,
-		Outdated: o.outdated,
-		Replaced: o.replaced,
-		Surge:    map[string]string{},
-		warnings: o.warnings,
-		inPlace:  o.upgradesAllInPlace(),
-		context:  o.want.Context,
+		Steps:     o.steps,
+		Refused:   o.refused,
+		Kept:      o.kept,
+		Outdated:  o.outdated,
+		Replaced:  o.replaced,
+		KeepsData: o.keptData(),
+		Surge:     map[string]string{},
+		warnings:  o.warnings,
+		inPlace:   o.upgradesAllInPlace(),
+		context:   o.want.Context,
 	}
 
 	if o.want.phased {

@@ -213,6 +213,9 @@ type Plan struct {
 	Outdated []string
 	// Replaced are the paths of the deployed instances that are undeployed only because their values changed.
 	Replaced []string
+	// KeepsData are the paths of the instances that are undeployed while their data stay in use, because a single server
+	// joins a cluster or leaves it.
+	KeepsData []string
 
 	// Machines are the paths of the machines in Want.Replace that the steps replace.
 	Machines []string

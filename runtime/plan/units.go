@@ -280,7 +280,7 @@ func (f unitFinder) placeRemoval(rem removal, u *unit) {
 		return slices.ContainsFunc(r.from, func(e exporter) bool { return model.Within(e.path, rem.path) })
 	}
 	wider := f.widenGraph(f.bridge, rem)
-	holdsResource := f.blocksReplacement(rem) || slices.Contains(f.want.First, rem.path)
+	holdsResource := f.blocksReplacement(rem) || slices.Contains(f.want.First, rem.path) || f.isBesideLeaving(rem.path)
 	losesBinding := bindingsIn(f.have.Graph, rem.old) != nil && f.isBindingReplaced(rem)
 	first := wider == nil || slices.ContainsFunc(f.reruns, isUsedByJob) || holdsResource || losesBinding
 	if !first {
@@ -331,7 +331,7 @@ func (f unitFinder) placeAddition(add addition, removals []*unit) bool {
 		// A freed host makes room for one machine, and a freed port for any instance on the same machine.
 		rem := other.removals[0]
 		hasRoom := len(other.additions) == 0 || !f.isMachine(rem.old)
-		if u == nil && hasRoom && f.competesWith(add, rem) {
+		if u == nil && hasRoom && !f.isJoining(rem.path) && f.competesWith(add, rem) {
 			u = other
 		}
 	}
