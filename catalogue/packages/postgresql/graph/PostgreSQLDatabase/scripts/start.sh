@@ -21,15 +21,5 @@ sql -v user="$user" -v owner="$database:owner" <<-'END'
 END
 resume_rotation
 
-for name in "${more[@]}"; do
-	prepare_database "$name"
-	sql -v owner="$database:owner" -v other="$name:owner" <<<'GRANT :"other" TO :"owner"'
-done
-
-# Test runners and Prisma create databases of their own. Only a lab allows that.
-right=NOCREATEDB
-if [[ ${ROBOCONF_LAB-} == true ]]; then right=CREATEDB; fi
-sql -v owner="$database:owner" -v right="$right" <<-'END'
-	SELECT format('ALTER ROLE %I %s', rolname, :'right') FROM pg_roles
-		WHERE rolname = :'owner' AND rolcreatedb <> (:'right' = 'CREATEDB') \gexec
-END
+for name in "${more[@]}"; do prepare_database "$name"; done
+grant_databases

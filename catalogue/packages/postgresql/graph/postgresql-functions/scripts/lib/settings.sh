@@ -76,3 +76,18 @@ change_locale() {
 	END
 	PGDATABASE=$1 sql <<<ANALYZE
 }
+
+# grant_databases lets the owner of the binding's database use its other databases.
+grant_databases() {
+	local name right=NOCREATEDB
+	for name in "${more[@]}"; do
+		sql -v owner="$database:owner" -v other="$name:owner" <<<'GRANT :"other" TO :"owner"'
+	done
+
+	# Test runners and Prisma create databases of their own. Only a lab allows that.
+	if [[ ${ROBOCONF_LAB-} == true ]]; then right=CREATEDB; fi
+	sql -v owner="$database:owner" -v right="$right" <<-'END'
+		SELECT format('ALTER ROLE %I %s', rolname, :'right') FROM pg_roles
+			WHERE rolname = :'owner' AND rolcreatedb <> (:'right' = 'CREATEDB') \gexec
+	END
+}
