@@ -1,0 +1,6 @@
+#!/bin/bash
+source "${0%/*}/lib/base.sh"
+source "${0%/*}/lib/cluster.sh"
+source "${0%/*}/lib/hosts.sh"
+
+edit_hosts '[a-z0-9-]+'

@@ -1,0 +1,5 @@
+#!/bin/bash
+source "${0%/*}/lib/primary.sh"
+
+await_primary
+restore
