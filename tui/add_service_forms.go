@@ -38,6 +38,9 @@ var packageEntries = map[string]listEntry{
 		"%s (gateway, load balancer)", "routes requests to your web services", "reverse proxy, api gateway, ingress",
 	},
 	"postgresql": {title: "%s (database)", keywords: "db, sql, storage"},
+	"postgresql-ha": {
+		title: "%s (database with failover)", keywords: "high availability, cluster, standby, replication, patroni",
+	},
 	"mariadb":    {title: "%s (database)", keywords: i18n.Join(", ", "db, sql, storage", i18n.Raw("mysql"))},
 	"redis":      {title: "%s (cache)", keywords: "key-value store, sessions"},
 	"memcached":  {title: "%s (cache)", keywords: "key-value store, sessions"},

@@ -37,7 +37,7 @@ var scriptFolders = []string{"commands", "scheduler", "rules.autonomic", "probes
 // Add adds a package and its server, unless the application already has them, and then a binding for each consumer.
 func (d *Draft) Add(ctx context.Context, s Service) error {
 	ref, facet := d.resolveFacet(s.Ref)
-	p, err := d.ensurePackage(ctx, ref)
+	p, err := d.ensureServerPackage(ctx, ref, s)
 	if err != nil {
 		return err
 	}
@@ -131,6 +131,10 @@ func (d *Draft) ensureServer(p *catalogue.Package, example catalogue.Example, s 
 	d.copyScripts(p, moved)
 	inside = moved.rewrite(inside)
 	d.note("%s %s runs at %s", p.Name, p.Version, inside)
+
+	if p.Name == FailoverPackage {
+		return inside, d.addMembers(p, inside)
+	}
 
 	return inside, nil
 }

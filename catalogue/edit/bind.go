@@ -49,7 +49,7 @@ func (d *Draft) bindAll(
 
 	if len(consumers) == 0 {
 		consumers = b.unboundConsumers()
-		if len(consumers) == 0 {
+		if hasBindings := len(d.instance(server).Children) > 0; len(consumers) == 0 && (!hasBindings || d.title == "") {
 			d.note("to give a component a binding there: roboconf add %s --for COMPONENT", p.Name)
 		}
 	}
@@ -197,6 +197,10 @@ func (b binder) bind(name string) error {
 	}
 
 	for _, path := range b.providers(b.graph().Component(name)) {
+		if slices.Contains(b.otherMembers(b.server), model.Parent(path)) {
+			continue
+		}
+
 		if model.Parent(path) == b.server {
 			b.note("%s has the binding %s already", name, path)
 			return b.connect(name, path)
@@ -234,7 +238,16 @@ func (b binder) connect(name, path string) error {
 	if err := b.provideDatabases(path, name); err != nil {
 		return err
 	}
-	return b.addImport(name)
+
+	if err := b.mirrorBindings(b.server); err != nil {
+		return err
+	}
+
+	if err := b.addImport(name); err != nil {
+		return err
+	}
+
+	return b.importWholeBindings(b.server)
 }
 
 // unbindSubtypes removes the separate bindings of the components that extend c, because they would otherwise have two

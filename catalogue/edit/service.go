@@ -233,6 +233,8 @@ func (d *Draft) kindOf(s *services.Service) detect.Service {
 	name := strings.ToLower(s.Component)
 	if spec := d.Model().Images[s.Component]; spec != nil {
 		name = imageName(spec.Values[image.KeyImage])
+	} else if d.isClusterServer(s.Component) {
+		return detect.PostgreSQL
 	} else if p := d.packageOf(s.Component); p != nil {
 		name = p.Name
 	} else if d.runsProcfile(s.Component) {

@@ -306,7 +306,7 @@ func (ed *serviceEditor) connectToDependency(ctx context.Context, instances []st
 // addServer returns the service that is the server of a package, and first adds the package and the server if they are
 // missing.
 func (d *Draft) addServer(ctx context.Context, s Service) (*services.Service, error) {
-	p, err := d.ensurePackage(ctx, s.Ref)
+	p, err := d.ensureServerPackage(ctx, s.Ref, s)
 	if err != nil {
 		return nil, err
 	}

@@ -33,6 +33,12 @@ func (d *Draft) SetCount(ctx context.Context, name string, count int) error {
 			Fix:      func(_ context.Context, d *Draft) error { return d.Delete(name) },
 			Replaces: true,
 		}
+	case count == 1 && len(s.Copies) > 1 && d.isClusterServer(s.Component):
+		return d.RemoveFailover(name)
+	case count != len(s.Copies) && d.isPartOfCluster(s):
+		return d.refuseToResize(s)
+	case count > len(s.Copies) && d.CanFailOver(s):
+		return d.offerFailover(s)
 	case count > maxReplicas && count > len(s.Copies):
 		return i18n.Errorf("for more than %d replicas, write count: in the instances file", maxReplicas)
 	}

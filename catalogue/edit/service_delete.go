@@ -27,6 +27,12 @@ func (d *Draft) Delete(name string) error {
 		return err
 	}
 
+	isCluster := d.isClusterServer(s.Component)
+	if servers := d.clusterServers(); servers != nil && d.isPartOfCluster(s) && !isCluster {
+		return i18n.Errorf("%s cannot fail over without %s; delete the database, or make it a single server",
+			d.Services().At(servers[0]).Name, name)
+	}
+
 	ed := &serviceEditor{Draft: d}
 
 	before := d.Model().App
@@ -66,6 +72,10 @@ func (d *Draft) Delete(name string) error {
 	}
 
 	ed.deleteInstances(s)
+
+	if isCluster {
+		ed.removePeers()
+	}
 
 	if balances && ed.err == nil && d.balancer() == nil {
 		ed.returnBalancerPort(ports)

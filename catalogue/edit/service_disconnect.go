@@ -48,7 +48,8 @@ func (d *Draft) Disconnect(fromName, toName string) error {
 // and bindings.
 func (ed *serviceEditor) disconnect(from, to *services.Service) {
 	all := bind.Links(ed.Model().App)
-	for _, l := range ed.linksBetween(from, to) {
+	links := ed.linksBetween(from, to)
+	for _, l := range links {
 		component := ed.instance(l.From).Component
 		elsewhere := func(o bind.Link) bool {
 			return o.From == l.From &&
@@ -66,6 +67,10 @@ func (ed *serviceEditor) disconnect(from, to *services.Service) {
 	}
 
 	ed.dropAddressExports(to.Component)
+
+	if ed.err == nil && len(links) > 0 {
+		ed.err = ed.mirrorBindings(model.Parent(links[0].To))
+	}
 }
 
 // dropImports removes the imports with the given prefix from a component. If the component inherits them, they are

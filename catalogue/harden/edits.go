@@ -25,6 +25,8 @@ func (a Application) Edit(ctx context.Context, d *edit.Draft, f weak.Fix, backup
 	switch f.Remedy {
 	case weak.AddCopy:
 		return d.SetCount(ctx, f.Service, 2)
+	case weak.AddFailover:
+		return d.AddFailover(ctx, f.Service)
 	case weak.AddVolume:
 		return a.addVolume(d, service)
 	case weak.AddRestart:

@@ -35,7 +35,7 @@ func Subject(snap *workspace.Snapshot, o weak.Options) (*weak.Subject, error) {
 // Fixes returns the fixes that improve the weak points of a report in a simulation. Fixes that protect data come first.
 func (a Application) Fixes(ctx context.Context, r *weak.Report) (list []weak.Fix) {
 	for _, remedy := range []weak.Remedy{
-		weak.AddVolume, weak.AddBackup, weak.AddRestart, weak.AddCopy, weak.AddRepair,
+		weak.AddVolume, weak.AddBackup, weak.AddRestart, weak.AddCopy, weak.AddFailover, weak.AddRepair,
 	} {
 		names := []string{""}
 		if remedy != weak.AddRepair && remedy != weak.AddBackup {
@@ -76,6 +76,8 @@ func (a Application) isCandidate(r *weak.Report, f weak.Fix, l weak.Loss) bool {
 	case weak.AddRestart:
 		processNeedsHelp := l.Kind == weak.Process && l.NeedsHelp()
 		return processNeedsHelp && !l.Unwatched && !a.Subject.Restarts(l)
+	case weak.AddFailover:
+		return l.Kind == weak.Machine && l.Weak() && edit.IsSingleServer(a.Subject.Services.Named(f.Service))
 	case weak.AddCopy:
 		return l.Noticed() && a.canReplicate(a.Subject.Services.Named(f.Service))
 	}

@@ -225,11 +225,12 @@ type Remedy string
 
 // The remedies.
 const (
-	AddCopy    Remedy = "copy"
-	AddRestart Remedy = "restart"
-	AddVolume  Remedy = "volume"
-	AddRepair  Remedy = "repair"
-	AddBackup  Remedy = "backup"
+	AddCopy     Remedy = "copy"
+	AddRestart  Remedy = "restart"
+	AddVolume   Remedy = "volume"
+	AddRepair   Remedy = "repair"
+	AddBackup   Remedy = "backup"
+	AddFailover Remedy = "failover"
 )
 
 // Fix is a change of the files that has helped in a simulation.

@@ -224,6 +224,8 @@ func (f Fix) Title() i18n.Text {
 	switch f.Remedy {
 	case AddCopy:
 		return i18n.Textf("run a second replica of %s", f.Service)
+	case AddFailover:
+		return i18n.Textf("make %s a cluster with automatic failover", f.Service)
 	case AddRestart:
 		return i18n.Textf("restart %s when it crashes", f.Service)
 	case AddVolume:
@@ -245,6 +247,8 @@ func (f Fix) Cautions() (lines []i18n.Text) {
 			lines = append(lines,
 				i18n.Textf("check %s: with SQLite or uploads on its disk, each replica has different data", f.Suspect))
 		}
+	case AddFailover:
+		lines = append(lines, i18n.Textf("%d more machines; it keeps its data, and each commit waits for a standby", f.Machines))
 	case AddVolume:
 		lines = append(lines, "the volume starts empty: save the data of a deployment first")
 	case AddRepair:
