@@ -169,6 +169,7 @@ const identifyScript = `
 if [ -n "$ROBOCONF_FILES_DIR" ] && [ -n "$folder" ] && [ -n "$driver" ]; then
 	echo "package=$driver"
 	if [ -f "${ROBOCONF_FILES_DIR%/*}/scripts/password.sh" ]; then echo current=true; fi
+	if [ -n "$primary_check" ]; then echo cluster=true; fi
 elif [ -n "$PG_MAJOR" ]; then
 	echo image=postgresql
 fi`
@@ -176,7 +177,7 @@ fi`
 // server is what runs a database.
 type server struct {
 	isPostgres, isMariaDB bool
-	isPackage             bool
+	isPackage, isCluster  bool
 	// isOutdated is set for a version of the package from before roboconf db.
 	isOutdated bool
 }
@@ -191,6 +192,7 @@ func (db database) identify(ctx context.Context) (server, error) {
 		isPostgres: slices.Contains([]string{r["package"], r["image"]}, "postgresql"),
 		isMariaDB:  r["package"] == "mysql",
 		isPackage:  r.has("package"),
+		isCluster:  r.has("cluster"),
 		isOutdated: r.has("package") && !r.has("current"),
 	}, err
 }
@@ -199,6 +201,12 @@ func (db database) identify(ctx context.Context) (server, error) {
 func (s *session) outdatedPackageError() error {
 	return i18n.Errorf("%s runs an earlier version of its package, which cannot do that. "+
 		"Run roboconf packages upgrade, then %s, and try again", s.database.service, s.deployment.Selector().Apply())
+}
+
+// clusterError refuses a subcommand that only works on a single server.
+func (s *session) clusterError() error {
+	return i18n.Errorf("%s is a cluster, and this command needs a single server. Nothing was changed; "+
+		"roboconf packages show postgresql-ha says what to do", s.database.service)
 }
 
 // megabytes returns a size for users, rounded up.

@@ -93,6 +93,8 @@ func (s *session) checkPasswordChange(ctx context.Context) (release int, err err
 	switch {
 	case err != nil:
 		return 0, err
+	case kind.isCluster:
+		return 0, s.clusterError()
 	case !kind.isPackage:
 		return 0, i18n.Errorf("%s is not a database of the packages postgresql and mariadb, so its password comes from "+
 			"your files. Change it in the database first, then in your files", s.database.word)

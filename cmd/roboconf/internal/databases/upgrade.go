@@ -61,6 +61,8 @@ func (s *session) runUpgrade(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
+	case kind.isCluster:
+		return s.clusterError()
 	case !kind.isPostgres:
 		return i18n.Errorf("%s is neither the package postgresql nor the image postgres, which this command upgrades",
 			s.database.word)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -55,7 +56,7 @@ func instancesByPath(st api.Status, name string) []api.Instance {
 		named := filterInstances(st.Instances, matches)
 
 		var found []api.Instance
-		for _, i := range filterOrAll(named, func(i api.Instance) bool { return !i.Machine }) {
+		for _, i := range filterOrAll(withOtherMembers(st, name, named), func(i api.Instance) bool { return !i.Machine }) {
 			found = append(found, innermostInstances(st, i)...)
 		}
 
@@ -65,6 +66,20 @@ func instancesByPath(st api.Status, name string) []api.Instance {
 	}
 
 	return nil
+}
+
+// withOtherMembers adds the machines of all replicas of a service to the one machine that has the name of that service,
+// as the first member of a cluster does. It returns any other instances unchanged.
+func withOtherMembers(st api.Status, name string, named []api.Instance) []api.Instance {
+	replicas := instancesByService(st, name)
+	hostsReplica := func(i api.Instance) bool {
+		return i.Machine && slices.ContainsFunc(replicas, func(r api.Instance) bool { return model.Parent(r.Path) == i.Path })
+	}
+	if len(named) != 1 || !hostsReplica(named[0]) {
+		return named
+	}
+
+	return filterInstances(st.Instances, hostsReplica)
 }
 
 // instancesByService returns the replicas of the service with a name, or the replica with that label.

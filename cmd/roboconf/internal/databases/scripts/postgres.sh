@@ -18,7 +18,13 @@ from_image() {
 
 if [ -n "${ROBOCONF_FILES_DIR-}" ] && [ "${driver-}" = postgresql ]; then
 	form=package data=$folder/data
-	export PGHOST="$folder" PGUSER=postgres
+	export PGUSER=postgres
+	if [ -z "${primary_check-}" ]; then
+		export PGHOST="$folder"
+	else # PGHOST names the members of a cluster, whose primary admits the certificate of this one
+		export PGSSLMODE=verify-full PGSSLROOTCERT="$folder/cluster/ca.pem"
+		export PGSSLCERT="$folder/cluster/member.pem" PGSSLKEY="$folder/cluster/member.pem"
+	fi
 else
 	form=image folder='' extensions='' data=${PGDATA:-/var/lib/postgresql/data}
 	PGUSER=$(from_image POSTGRES_USER)
