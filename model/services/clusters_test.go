@@ -13,9 +13,10 @@ import (
 func TestNamesAndRolesOfACluster(t *testing.T) {
 	const graph = `VM { installer: target; }
 PostgreSQL { installer: script; exports: ip, port = 5432; }
-Patroni { extends: PostgreSQL; imports: PatroniPeer.*; }
-PatroniPeer { installer: script; exports: ip; }
-PatroniEtcd { installer: script; exports: port = 2379; }
+Binding { installer: script; exports: primary_check = a; }
+Patroni { extends: PostgreSQL; children: Binding; imports: PatroniPeer.*; }
+PatroniPeer { installer: script; children: PatroniEtcd; exports: ip; }
+PatroniEtcd { installer: script; exports: port = 2379, cluster_secret = a; }
 `
 	const instances = `instance of VM { name: db; count: 3; instance of Patroni { name: server; }
 instance of PatroniPeer { name: peer; instance of PatroniEtcd { name: etcd; }

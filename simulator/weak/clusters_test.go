@@ -28,7 +28,7 @@ Peer {
 
 Etcd {
 	installer: script;
-	exports: port = 2379;
+	exports: port = 2379, cluster_secret = a;
 }
 
 Store {
