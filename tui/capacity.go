@@ -97,6 +97,7 @@ func (cc *capacityController) updateMarks() {
 		return
 	}
 
+	isTyping := cc.lastSnapshot != nil && cc.layout.focus == "editor"
 	cc.lastSnapshot, cc.lastEnvironment = cc.snap, cc.weak.environment
 	if cc.cancel != nil {
 		cc.cancel()
@@ -110,7 +111,7 @@ func (cc *capacityController) updateMarks() {
 	ctx, cancel := context.WithCancel(context.Background())
 	cc.cancel = cancel
 
-	if cc.layout.focus != "editor" {
+	if !isTyping {
 		cc.predictMarks(ctx)
 		return
 	}

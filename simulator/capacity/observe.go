@@ -1,6 +1,7 @@
 package capacity
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -63,7 +64,7 @@ func Derive(d *Design, o Observation) *Measurement {
 	m.BusyHost = hostIsBusy && !labFillsHost
 
 	limited := d.mostLimited(o.Loaded)
-	queueing := d.deepestQueue(o.Loaded, m)
+	starved := cmp.Or(d.deepestQueue(o.Loaded, m), d.boundToOneCore(m))
 
 	switch {
 	case limited != nil:
@@ -72,11 +73,11 @@ func Derive(d *Design, o Observation) *Measurement {
 	case labFillsHost:
 		m.HostCores = round(used) // the load generator and the engine need the rest
 		m.Bottleneck = &Bottleneck{Cause: Host, Cores: m.HostCores}
-	case queueing != nil:
-		cost := m.Services[queueing.Name]
-		cost.Ceiling = round(o.Rate / float64(serving(*queueing, len(queueing.Replicas))))
-		m.Services[queueing.Name] = cost
-		m.Bottleneck = &Bottleneck{Service: queueing.Name, Cause: Workers}
+	case starved != nil:
+		cost := m.Services[starved.Name]
+		cost.Ceiling = round(o.Rate / float64(serving(*starved, len(starved.Replicas))))
+		m.Services[starved.Name] = cost
+		m.Bottleneck = &Bottleneck{Service: starved.Name, Cause: Workers}
 	default:
 		m.Bottleneck = &Bottleneck{Cause: Unexplained}
 	}
@@ -229,6 +230,18 @@ func (d *Design) deepestQueue(loaded Readings, m *Measurement) *Service {
 	}
 
 	return deepest
+}
+
+// boundToOneCore returns a service on the path of requests that keeps exactly one core busy, or nil. A program whose
+// threads share a global lock reads its requests at once, so it has no queue in its sockets.
+func (d *Design) boundToOneCore(m *Measurement) *Service {
+	for k, s := range d.Services {
+		if !s.Background && !s.Parallel && isOneCore(m.Services[s.Name].Cores) {
+			return &d.Services[k]
+		}
+	}
+
+	return nil
 }
 
 // serving returns how many of some running replicas of a service get calls.

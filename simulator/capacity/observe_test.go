@@ -62,6 +62,9 @@ func TestBottleneckOfAnObservation(t *testing.T) {
 		"the lab fills the host": {
 			Reading{Cores: 2, Queued: 7}, Reading{Cores: 1}, 3.9, Bottleneck{Cause: Host, Cores: 3},
 		},
+		"threads with a global lock": {
+			Reading{Cores: 0.1}, Reading{Cores: 1.02}, 2, Bottleneck{Service: "api", Cause: Workers},
+		},
 		"no sign": {Reading{Cores: 0.1}, Reading{Cores: 0.1}, 1, Bottleneck{Cause: Unexplained}},
 	} {
 		d := chain(tier{"web", 1, Shared, c.web.Limit}, tier{"api", 1, Shared, c.api.Limit})
