@@ -170,8 +170,8 @@ func TestRequestsAreMixedByWeight(t *testing.T) {
 func TestFailuresMakeATestInvalid(t *testing.T) {
 	for want, fails := range map[string]func(number, inProgress int) bool{
 		"GET / fails even without load: the response is 503": func(int, int) bool { return true },
-		"because 4 of": func(number, _ int) bool { return number%10 == 0 },
-		"requests failed, the first with: 503":               func(number, _ int) bool { return number > 200 },
+		"because 4 of":                         func(number, _ int) bool { return number%10 == 0 },
+		"requests failed, the first with: 503": func(number, _ int) bool { return number > 200 },
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			lab := newFakeLab(1)

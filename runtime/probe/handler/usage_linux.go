@@ -36,7 +36,9 @@ func busySeconds(stat []string) (seconds float64) {
 }
 
 // ReadHostUsage returns the CPUs of the host and their use, or the zero value if they are not known.
-func ReadHostUsage() HostUsage { return (&kernelReader{root: os.DirFS("/")}).hostUsage(runtime.NumCPU()) }
+func ReadHostUsage() HostUsage {
+	return (&kernelReader{root: os.DirFS("/")}).hostUsage(runtime.NumCPU())
+}
 
 // hostUsage implements ReadHostUsage. allowed is the number of CPUs on which this process may run.
 func (k *kernelReader) hostUsage(allowed int) HostUsage {
