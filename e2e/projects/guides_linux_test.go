@@ -63,7 +63,7 @@ func (p *project) shell() *manualtest.Shell {
 	// The name of the example is also that of its table, so it is only replaced in these phrases.
 	for _, phrase := range []string{
 		"notes, from", "notes locally", "notes (local)", "notes (prod)", "notes v", "notes is not", "notes keeps",
-		"notes are running", "notes has no", "removed notes.", "notes-postgresql",
+		"notes are running", "notes has no", "removed notes.", "notes-postgresql", "Capacity of notes",
 		"notes: changes", "notes to prod", "notes@prod", "notes (staging)", "notes to staging", "notes in staging",
 	} {
 		shell.Actual[phrase] = strings.Replace(phrase, "notes", filepath.Base(p.dir), 1)

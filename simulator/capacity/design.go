@@ -146,13 +146,23 @@ func sharingOf(app *model.Application, m *services.Map, s services.Service, isWo
 	switch {
 	case s.Cluster != nil, exportsVariable(app, s, model.PrimaryCheck):
 		return Standby
-	case isWorker, m.BalancersOf(s.Name) != nil, exportsVariable(app, s, model.LoadBalancing):
+	case isWorker, m.BalancersOf(s.Name) != nil, hasOneAddress(app, m, s):
 		return Shared
 	case s.Kind != "":
 		return Standby
 	}
 
 	return Unshared
+}
+
+// hasOneAddress reports whether a service exports load_balancing, and all callers of its replicas make use of that.
+func hasOneAddress(app *model.Application, m *services.Map, s services.Service) bool {
+	picksOneReplica := func(d services.Dependency) bool {
+		return d.To == s.Name && d.From != s.Name && d.Spread != services.ToAll && !m.Named(d.From).Job
+	}
+
+	return exportsVariable(app, s, model.LoadBalancing) &&
+		(len(s.Copies) == 1 || !slices.ContainsFunc(m.Dependencies, picksOneReplica))
 }
 
 // exportsVariable reports whether the first replica of a service, or one of its parts, gives a variable a value.

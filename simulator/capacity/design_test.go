@@ -101,6 +101,13 @@ func TestOneAddressSharesCallsUnlessThereIsAPrimary(t *testing.T) {
 	}
 }
 
+func TestCallerMustImportTheOneAddress(t *testing.T) {
+	graph := strings.Replace(fmt.Sprintf(shopGraph, ", load_balancing = http"), "Api.*", "Api.ip, Api.port", 1)
+	if got := shopDesign(t, "", map[string]string{"graph/main.graph": graph}).Services[2]; got.Sharing != Unshared {
+		t.Errorf("%s is %s", got.Name, got.Sharing)
+	}
+}
+
 func TestMembersOfAClusterDoNotShareTheWork(t *testing.T) {
 	for _, recipe := range []string{"replication = synchronous", "quorum = majority"} {
 		d := shopDesign(t, "", map[string]string{"graph/Web/recipe.properties": "run = web\n" + recipe})

@@ -73,6 +73,8 @@ func Derive(d *Design, o Observation) *Measurement {
 	case labFillsHost:
 		m.HostCores = round(used) // the load generator and the engine need the rest
 		m.Bottleneck = &Bottleneck{Cause: Host, Cores: m.HostCores}
+	case starved != nil && starved.Parallel && hostIsBusy: // it has a worker for each request, but they get no CPU
+		m.Bottleneck = &Bottleneck{Cause: Host, Cores: o.HostCores}
 	case starved != nil:
 		cost := m.Services[starved.Name]
 		cost.Ceiling = round(o.Rate / float64(serving(*starved, len(starved.Replicas))))

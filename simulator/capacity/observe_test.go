@@ -84,6 +84,18 @@ func TestBottleneckOfAnObservation(t *testing.T) {
 	}
 }
 
+func TestDatabaseThatWaitsForABusyHostHasNoCeiling(t *testing.T) {
+	d := chain(tier{"web", 1, Shared, 0}, tier{"db", 1, Standby, 0})
+	d.Services[1].Parallel = true
+
+	o := observe(Readings{"/web1": {Cores: 0.1, Queued: 20}, "/db1": {Cores: 0.2, Queued: 2}})
+	o.HostUsed = 4
+
+	if m := Derive(d, o); m.Bottleneck.Cause != Host || m.Services["db"].Ceiling != 0 || !m.BusyHost {
+		t.Errorf("got %+v, %+v", m.Bottleneck, m)
+	}
+}
+
 func TestLightLoadShowsNoCeiling(t *testing.T) {
 	o := observe(Readings{"/web1": {Cores: 0.1, Queued: 1}})
 	o.Saturated = false
