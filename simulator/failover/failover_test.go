@@ -27,6 +27,8 @@ func TestWhoServes(t *testing.T) {
 		SwitchoverTime: 5 * time.Second,
 	}
 	asynchronous := model.Cluster{Replication: model.Asynchronous, FailoverTime: 20 * time.Second}
+	manual := model.Cluster{Replication: model.Synchronous}
+	quorum := model.Cluster{Majority: true}
 	ownQuorum := model.Cluster{Majority: true, Replication: model.Asynchronous, FailoverTime: 20 * time.Second}
 
 	// A step is "SECONDS CONDITIONS SERVING". "!" after the conditions means that the needed quorum is lost.
@@ -34,21 +36,21 @@ func TestWhoServes(t *testing.T) {
 		settings model.Cluster
 		steps    string
 	}{
-		"the first member is the primary, in any order of starts": {synchronous, "0 --U c, 1 -UU b, 2 UUU a"},
-		"a standby takes over after the failover time":            {synchronous, "0 UUU a, 1 -UU ., 20 -UU ., 21 -UU b, 30 UUU b"},
-		"a primary that returns in time stays":                    {synchronous, "0 UUU a, 1 -UU ., 4 UUU a, 21 UUU a"},
-		"a switchover continues although the primary returns":     {synchronous, "0 UUU a, 1 SUU ., 3 UUU ., 6 UUU b"},
-		"a stop without a switchover time is a loss":              {asynchronous, "0 UUU a, 1 SUU ., 6 -UU ., 21 -UU b"},
-		"synchronous writes need a standby":                       {synchronous, "0 UUU a, 1 U-U a, 2 U-- ., 3 UU- a"},
-		"asynchronous writes need none":                           {asynchronous, "0 UUU a, 1 U-- a"},
-		"no failover without the quorum":                          {synchronous, "0 UUU a, 1 -UU! ., 50 -UU! ., 60 -UU ., 80 -UU b"},
-		"without the quorum, the primary needs all standbys":      {synchronous, "0 UUU a, 1 UUU! a, 2 UU-! ., 3 UU- a"},
-		"no failover without its time":                            {model.Cluster{Replication: model.Synchronous}, "0 UUU a, 1 -UU ., 900 -UU ."},
-		"a quorum works with a majority":                          {model.Cluster{Majority: true}, "0 U-- ., 1 UU- ab, 2 UUU abc, 3 -UU bc, 4 --U ."},
-		"two members survive no loss":                             {model.Cluster{Majority: true}, "0 UU ab, 1 U- ."},
-		"new members only count once they have started":           {model.Cluster{Majority: true}, "0 U a, 1 U-- a, 2 UU- ab, 3 U-- ."},
-		"a removed member no longer counts":                       {model.Cluster{Majority: true}, "0 UU ab, 1 U a"},
-		"a primary needs its own quorum":                          {ownQuorum, "0 UUU a, 1 U-- ., 2 -UU ., 22 -UU b"},
+		"the first member is the primary":      {synchronous, "0 --U c, 1 -UU b, 2 UUU a"},
+		"a standby takes over in time":         {synchronous, "0 UUU a, 1 -UU ., 20 -UU ., 21 -UU b, 30 UUU b"},
+		"a primary that returns in time stays": {synchronous, "0 UUU a, 1 -UU ., 4 UUU a, 21 UUU a"},
+		"a switchover is never abandoned":      {synchronous, "0 UUU a, 1 SUU ., 3 UUU ., 6 UUU b"},
+		"a stop without a switchover":          {asynchronous, "0 UUU a, 1 SUU ., 6 -UU ., 21 -UU b"},
+		"synchronous writes need a standby":    {synchronous, "0 UUU a, 1 U-U a, 2 U-- ., 3 UU- a"},
+		"asynchronous writes need none":        {asynchronous, "0 UUU a, 1 U-- a"},
+		"no failover without the quorum":       {synchronous, "0 UUU a, 1 -UU! ., 50 -UU! ., 60 -UU ., 80 -UU b"},
+		"no quorum, but all standbys":          {synchronous, "0 UUU a, 1 UUU! a, 2 UU-! ., 3 UU- a"},
+		"no failover without its time":         {manual, "0 UUU a, 1 -UU ., 900 -UU ."},
+		"a quorum works with a majority":       {quorum, "0 U-- ., 1 UU- ab, 2 UUU abc, 3 -UU bc, 4 --U ."},
+		"two members survive no loss":          {quorum, "0 UU ab, 1 U- ."},
+		"new members count once started":       {quorum, "0 U a, 1 U-- a, 2 UU- ab, 3 U-- ."},
+		"a removed member no longer counts":    {quorum, "0 UU ab, 1 U a"},
+		"a primary needs its own quorum":       {ownQuorum, "0 UUU a, 1 U-- ., 2 -UU ., 22 -UU b"},
 	} {
 		var cluster Cluster
 		for step := range strings.SplitSeq(c.steps, ", ") {
