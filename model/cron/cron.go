@@ -16,6 +16,7 @@ import (
 // A Schedule is a valid expression with its time zone. It can be used by several goroutines.
 type Schedule struct {
 	text          string
+	fields        []word
 	spec          *gocron.SpecSchedule
 	dayBeforeLast daysBeforeLast
 	// zone is nil if the schedule uses the zone of the time that is passed to Next.
@@ -74,6 +75,7 @@ func Parse(expression, zone string) (*Schedule, error) {
 		return nil, problem
 	}
 
+	s.fields = words
 	return s, nil
 }
 
