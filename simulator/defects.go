@@ -43,7 +43,7 @@ func (w *World) Check(s scenario.Step) Defect {
 	case scenario.ExpectNoRepair:
 		return w.checkNoRepair()
 	case scenario.ExpectSchedules:
-		return WrongSchedule(w.files.Scripts)
+		return w.checkSchedules()
 	case scenario.ExpectRollout:
 		return w.checkRolloutEnd(s)
 	}

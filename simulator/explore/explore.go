@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api/visit"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
+	"github.com/roboconf/workbench/simulator/timetable"
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
@@ -76,6 +77,8 @@ type Report struct {
 	Never     []string    // the rules that ran in no story
 	Failed    []i18n.Text // why commands failed, such as a limit that was reached
 	Pushes    []Push
+	Schedules []timetable.Schedule
+	Warnings  []timetable.Mistake // the mistakes in schedules by which users lose no time
 }
 
 // Push records what a simulated HTTP client observes while a component gets a new recipe. An interruption is not a
@@ -126,6 +129,8 @@ func Search(app *model.Application, o Options) Report {
 
 	s := &search{subject: newSubject(app, o), options: o}
 	s.report = Report{Seed: o.Simulation.Seed, Stateful: s.stateful, Unchecked: s.uncheckedKinds()}
+	s.report.Schedules = s.timetable.Schedules
+	s.report.Warnings = s.timetable.Warnings()
 
 	directed := s.directedStories()
 	s.playAll(directed, &s.report.Directed)

@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
+	"github.com/roboconf/workbench/simulator/timetable"
 	"github.com/roboconf/workbench/simulator/visitor"
 )
 
@@ -194,6 +195,10 @@ func (s *subject) play(st story, enough func() bool) outcome {
 		r.visit = guest.Result()
 	}
 
+	if r.visit != nil && s.timetable.Interrupts() {
+		r.visit = s.visitWithoutJobs(st)
+	}
+
 	r.summarize()
 
 	if _, harms := r.verdicts[Recovery]; harms && len(s.jobs) > 0 && !st.long && st.hasOutage() {
@@ -204,6 +209,15 @@ func (s *subject) play(st story, enough func() bool) outcome {
 	}
 
 	return r.outcome
+}
+
+// visitWithoutJobs plays the push of a story again with the jobs suspended, so that their outages are not blamed on it.
+func (s *subject) visitWithoutJobs(st story) *visit.Result {
+	alone := *s
+	alone.timetable = timetable.Report{}
+	alone.opening = slices.Insert(slices.Clone(s.opening), 0, scenario.Step(scenario.Do{Op: manager.SetJob{Suspend: true}}))
+
+	return alone.play(st, nil).visit
 }
 
 // applySteps executes steps in the simulation, and records the first one that is impossible.

@@ -7,6 +7,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
+	"github.com/roboconf/workbench/simulator/timetable"
 )
 
 // Scenario is the result of one of the application's own scenarios.
@@ -152,8 +153,16 @@ func (r Result) details(lang Language, f *Finding) string {
 	return text
 }
 
-// remarks formats the rules that never ran, the commands that failed, and what was not tried.
+// remarks formats the schedules, the rules that never ran, the commands that failed, and what was not tried.
 func (r Report) remarks(lang Language) (text string) {
+	for _, s := range r.Schedules {
+		text += lang.line(s.Words())
+	}
+
+	for _, m := range r.Warnings {
+		text += lang.line(m.Words())
+	}
+
 	for _, name := range r.Never {
 		text += lang.line("The rule %s never ran.", name)
 	}
@@ -189,6 +198,9 @@ type (
 		Failed    []i18n.Text        `json:"failed"`
 		NotTried  []i18n.Text        `json:"notTried"`
 		Pushes    []Push             `json:"pushes"`
+
+		Schedules []timetable.Schedule `json:"schedules"`
+		Warnings  []timetable.Mistake  `json:"warnings"`
 	}
 	findingJSON struct {
 		Kind     Kind      `json:"kind"`
@@ -217,6 +229,8 @@ func (r Result) JSON() ResultJSON {
 		Failed:    nonNil(r.Failed),
 		NotTried:  nonNil(r.NotTried),
 		Pushes:    nonNil(r.Pushes),
+		Schedules: nonNil(r.Schedules),
+		Warnings:  nonNil(r.Warnings),
 	}
 
 	for _, kind := range Kinds {

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
+	"github.com/roboconf/workbench/simulator/timetable"
 )
 
 const (
@@ -37,6 +38,7 @@ type subject struct {
 	rules      []ruleInfo
 	jobs       []timedJob // the jobs that change instances and recur within a month
 	rareJobs   []string
+	timetable  timetable.Report // only set by newSubject
 	quantities []*quantity
 
 	maxRuleDelay time.Duration // the longest time for which a rule may wait
@@ -72,6 +74,7 @@ type timedJob struct {
 // newSubject analyses an application, and plays the few stories on which the other stories depend.
 func newSubject(app *model.Application, o Options) *subject {
 	s := readSubject(app, o)
+	s.timetable = simulator.Timetable(app, s.simulation)
 	s.findSharers(o.Enough)
 	return s
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
+	"github.com/roboconf/workbench/simulator/timetable"
 )
 
 // normalValue is a value of a quantity at which nothing is broken.
@@ -69,7 +70,8 @@ func normalValuesAround(r ruleInfo, t trigger) []normalValue {
 // triggerStories returns stories that claim that jobs have sensible times, and that nothing is repaired at a normal
 // value. They give that value to only one instance, because the manager repairs none if most are unhealthy.
 func (s *subject) triggerStories() (list []story) {
-	if simulator.WrongSchedule(s.app.Scripts).Text != "" {
+	isHarmful := func(m timetable.Mistake) bool { return m.Harmful }
+	if simulator.WrongSchedule(s.app.Scripts).Text != "" || slices.ContainsFunc(s.timetable.Mistakes, isHarmful) {
 		list = append(list, s.claimStory(claim{kind: Trigger, expect: scenario.ExpectSchedules{}}))
 	}
 

@@ -79,6 +79,7 @@ var deterministic = []string{
 	"simulator/property",
 	"simulator/rehearsal",
 	"simulator/scenario",
+	"simulator/timetable",
 	"simulator/trace", "simulator/trace/recorded",
 	"simulator/visitor",
 	"simulator/failover",

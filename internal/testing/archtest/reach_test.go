@@ -20,7 +20,7 @@ const (
 	world = language + machines + `
 		internal/parallel runtime/bus/memory runtime/fault simulator/profile simulator/scenario simulator/trace
 		simulator/failover simulator/property simulator/visitor simulator/whatif simulator runtime/probe runtime/api/planline
-		runtime/api/visit runtime/plan/... runtime/replicas `
+		runtime/api/visit runtime/plan/... runtime/replicas simulator/timetable `
 	weakPoints = " simulator/weak model/external runtime/target internal/retry internal/codec/javaprops "
 	values     = `
 		internal/codec/javaprops internal/codec/jsoncodec model model/source model/textfile runtime/lifecycle runtime/message `
@@ -649,6 +649,7 @@ var mayReach = []importRule{
 		"it compares deployments with simulations, for tests",
 		world + fixtures + "internal/testing/seed",
 	},
+	{"simulator/timetable", inMemory, world},
 	{"simulator/trace", inMemory, world},
 	{"simulator/trace/recorded", "it converts records that the caller passes in", apiTypes + "simulator/trace"},
 	{"simulator/visitor", inMemory, world},

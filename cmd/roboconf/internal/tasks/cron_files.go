@@ -164,7 +164,8 @@ func (m modelFiles) add(s cli.Streams, t job.TaskSettings) (err error) {
 		return i18n.Errorf("a service or another task is already called %s", t.Name)
 	}
 
-	next, willRun := job.Parse(t.Name, t.Text()).Schedule.Next(time.Now())
+	schedule := job.Parse(t.Name, t.Text()).Schedule
+	next, willRun := schedule.Next(time.Now())
 	if !willRun {
 		return i18n.Errorf("no future date matches the schedule %q", t.Cron)
 	}
@@ -179,7 +180,7 @@ func (m modelFiles) add(s cli.Streams, t job.TaskSettings) (err error) {
 
 	s = s.Cleaned()
 	s.Print("Added the task %s in %s.", t.Name, file)
-	s.Print("It runs in %s at %s (%s), next on %s.", t.Service, t.Cron, t.Zone, next.Format(display.TaskTimeLayout))
+	s.Print("It runs in %s %s, next on %s.", t.Service, schedule.Words(), next.Format(display.TaskTimeLayout))
 	s.Print("It takes effect with the next roboconf up or roboconf deploy.")
 
 	return nil
