@@ -88,11 +88,23 @@ func (ed *serviceEditor) checkReplicable(s *services.Service) {
 		ed.refuse("%s is on no machine; correct that first", s.Name)
 	case len(s.Copies) > 1:
 	case ed.kindOf(s) != "" && !ed.importsPrefix(s.Component, s.Component):
-		ed.refuse("a second %s would not have the data of the first; keep one, with backups", s.Name)
+		ed.refuse("a second %s would not have the data of the first; %s", s.Name, singleServerAdvice(s.Kind))
 	case len(volumes) > 0:
 		ed.caution("%s may keep data in %s: its replicas would have different data, or corrupt what they share",
 			s.Name, strings.Join(volumes, ", "))
 	}
+}
+
+// singleServerAdvice says how to live with a kind of server that cannot have replicas.
+func singleServerAdvice(kind services.Kind) i18n.Text {
+	switch kind {
+	case services.Cache:
+		return "keep one and let your code work without it, or bind a managed cache in your environment"
+	case services.Queue:
+		return "keep one and let your code retry while it is down, or bind a managed queue in your environment"
+	}
+
+	return "keep one with backups, or bind a managed service in your environment"
 }
 
 // putBehindBalancer moves a service that publishes a host port behind a load balancer, which it adds if necessary. It
@@ -112,8 +124,7 @@ func (ed *serviceEditor) putBehindBalancer(ctx context.Context, s *services.Serv
 
 	if p, err := parsePort(ports[len(ports)-1]); weighs || len(ports) > 1 || err != nil || p.Protocol != "tcp" ||
 		ed.packageOf(s.Component) != nil {
-		ed.refuse("%s publishes %s, which only one replica can do; remove the fixed host port, "+
-			"or scale the services behind it", s.Name, strings.Join(ports, ", "))
+		ed.refuseSecondPublisher(s, ports)
 		return ""
 	}
 
@@ -131,6 +142,27 @@ func (ed *serviceEditor) putBehindBalancer(ctx context.Context, s *services.Serv
 
 	ed.addBackend(ed.balancer(), s)
 	return ed.balancer().Name
+}
+
+// refuseSecondPublisher refuses another replica of a service that publishes ports. For a load balancer, it names the
+// services that can get replicas instead.
+func (ed *serviceEditor) refuseSecondPublisher(s *services.Service, ports []string) {
+	var backends []string
+	for _, other := range ed.Services().Services {
+		if slices.Contains(ed.Services().BalancersOf(other.Name), s.Name) {
+			backends = append(backends, other.Name)
+		}
+	}
+
+	if backends == nil {
+		ed.refuse("%s publishes %s, which only one replica can do; remove the fixed host port, "+
+			"or scale the services behind it", s.Name, strings.Join(ports, ", "))
+		return
+	}
+
+	ed.refuse("%s has the one address that users call (%s), which only one replica can have. For more capacity, add "+
+		"replicas to %s. To survive the loss of its machine, add a repair rule, or use "+
+		"the load balancer of your provider", s.Name, strings.Join(ports, ", "), strings.Join(backends, ", "))
 }
 
 // addReplica adds one replica of a service on a new machine. It increases the count of the last machine where possible,

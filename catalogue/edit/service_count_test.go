@@ -1,0 +1,17 @@
+package edit
+
+import "testing"
+
+func TestRefusedReplicaSaysWhatToDoInstead(t *testing.T) {
+	p := newProject(t)
+	p.change(webCommand)
+	p.change(serverFor("nginx", "web"))
+	p.change(serverFor("redis", "web"))
+	p.change(serverFor("rabbitmq", "web"))
+	p.change(serverFor("mariadb", "web"))
+
+	p.refuses(counts("nginx", 2), "For more capacity, add replicas to web. To survive the loss of its machine")
+	p.refuses(counts("redis", 2), "bind a managed cache")
+	p.refuses(counts("rabbitmq", 2), "bind a managed queue")
+	p.refuses(counts("mariadb", 2), "keep one with backups")
+}
