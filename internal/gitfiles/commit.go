@@ -28,10 +28,7 @@ func HeadOf(ctx context.Context, dir string) (h Head, known bool) {
 
 	prefix := lines[0]
 	h.Commit = lines[1]
-	// If this fails, the subject is empty.
-	object, _ := gitCommand(ctx, dir, "cat-file", "commit", h.Commit).Output()
-	_, message, _ := strings.Cut(string(object), "\n\n")
-	h.Subject, _, _ = strings.Cut(message, "\n")
+	h.Subject = subjectOf(ctx, dir, h.Commit)
 
 	options, safe := disableFilterOptions(ctx, dir)
 	if !safe {
@@ -49,6 +46,15 @@ func HeadOf(ctx context.Context, dir string) (h Head, known bool) {
 	}
 
 	return h, err == nil
+}
+
+// subjectOf returns the first line of the message of a commit, or "" if it cannot be read.
+func subjectOf(ctx context.Context, dir, commit string) string {
+	object, _ := gitCommand(ctx, dir, "cat-file", "commit", commit).Output()
+	_, message, _ := strings.Cut(string(object), "\n\n")
+	subject, _, _ := strings.Cut(message, "\n")
+
+	return subject
 }
 
 // disableFilterOptions returns the options that keep git from running filters when it compares a file
