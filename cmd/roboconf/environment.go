@@ -40,7 +40,7 @@ var variableUses = map[variableUse][]string{
 	useQuietly: {
 		"status", "logs", "why", "releases", "rules", "plan", "diff", "open", "doctor", "orphans",
 		"config list", "config get", "secret list", "secret show", "volume list", "backup list", "token list",
-		"dead-letters", "dead-letters list", "dead-letters show", "manage audit", "port", "cron list",
+		"dead-letters", "dead-letters list", "dead-letters show", "manage audit", "port", "cron list", "compare",
 	},
 	stayLocal:      {"up", "down", "build", "pull"},
 	requireFlag:    {"destroy"},

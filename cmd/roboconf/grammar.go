@@ -20,7 +20,7 @@ import (
 // helpGroups are the sections of "help --all", in the order in which users need them. Other commands are listed last.
 var helpGroups = []struct{ title, commands string }{
 	{"Develop:", "init new up down build pull add packages check fmt explain"},
-	{"Design and simulate:", "graph inspect sim test what-if load-test calibrate"},
+	{"Design and simulate:", "graph inspect sim test what-if load-test compare calibrate"},
 	{"Deploy:", "env plan diff deploy push releases rollback destroy"},
 	{"Inspect:", "status logs why open port rules drift"},
 	{"Operate:", "restart stop start scale maintenance exec run cron cp shell forward config secret db backup volume image bind"},

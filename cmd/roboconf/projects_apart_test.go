@@ -38,7 +38,7 @@ var exampleArguments = map[string]string{
 	"new": "fresh --empty", "add": "base", "packages show": "base", "packages restore": "base",
 	"packages remove": "base", "packages test": "missing", "learn check": "missing", "learn pack": "missing",
 	"learn unpack": "missing unpacked", "class": "missing", "test": "--stories 1",
-	"what-if": "stop /vm/server", "why": "/vm/server", "up": "--plan --machines processes",
+	"compare": ". .", "what-if": "stop /vm/server", "why": "/vm/server", "up": "--plan --machines processes",
 	"image save": "images.tar", "image load": "missing", "image push": "staging", "image remove": "missing",
 	"kit make": "made.kit", "kit load": "missing",
 	"volume remove": "missing", "volume export": "/vm /data data.tar", "volume import": "/vm /data rows.tar",

@@ -165,7 +165,7 @@ func subcommands(s cli.Streams, h *reach.Host) []*cobra.Command {
 		envs.Command(s, h), access.TrustCommand(s, h), operate.BindCommand(s, h), databases.Command(s, h),
 		access.WithPortCommands(s, h, operate.ManagersCommand(s, h)),
 		backups.Command(s, h, up.RestoreCommand(s, h)),
-		loadTest, simulate.LspCommand(s, h), versionCommand(s),
+		loadTest, simulate.CompareCommand(s, h), simulate.LspCommand(s, h), versionCommand(s),
 		agentCommand(s), manageCommand(s, h), serveCommand(s, h), brokerCommand(s),
 	})
 }

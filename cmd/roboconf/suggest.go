@@ -45,6 +45,7 @@ var commandSynonyms = []struct{ words, commands string }{
 	{"freeze", "do freeze rules"},
 	{"thaw", "do thaw rules"},
 	{"catalog catalogue package pkg", "packages"},
+	{"cost costs price prices pricing", "what-if --all, compare ..."},
 	{"prune gc", "clean"},
 	{"environment cloud destination server", "env add NAME --on ssh, env list"},
 	{"auth", "login ADDRESS -e ENVIRONMENT"},

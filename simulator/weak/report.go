@@ -218,6 +218,10 @@ type Price struct {
 	Currency    string  `json:"currency,omitempty"` // "" if no price is stored
 	Date        string  `json:"date,omitempty"`
 	Unknown     int     `json:"unknown,omitempty"` // the number of parts without a price
+
+	// Cloud and Size are only set for an estimate, which has no environment. It counts each machine with that size.
+	Cloud string `json:"cloud,omitempty"`
+	Size  string `json:"size,omitempty"`
 }
 
 // Remedy is the kind of a fix.

@@ -285,6 +285,10 @@ func (c Capacity) Words() i18n.Text {
 
 // Words describes what an environment costs.
 func (p Price) Words() i18n.Text {
+	if p.IsEstimate() {
+		return i18n.Textf("%s: %.2f %s a month, without disks and addresses", p.Title(), p.Month, p.Currency)
+	}
+
 	if p.Currency == "" {
 		return i18n.Textf("Price in %s: not known, because none is stored", p.Environment)
 	}

@@ -73,6 +73,7 @@ var deterministic = []string{
 	"simulator",
 	"simulator/calibrate",
 	"simulator/capacity",
+	"simulator/compare",
 	"simulator/explore",
 	"simulator/fault",
 	"simulator/profile",
@@ -111,6 +112,7 @@ var shells = []string{
 	"runtime/sources",
 	"simulator/calibrate/history",
 	"simulator/capacity/stored",
+	"simulator/compare/designs",
 	"simulator/player",
 	"simulator/simulatortest",
 }

@@ -22,6 +22,7 @@ const (
 		simulator/failover simulator/property simulator/visitor simulator/whatif simulator runtime/probe runtime/api/planline
 		runtime/api/visit runtime/plan/... runtime/replicas simulator/timetable `
 	weakPoints = " simulator/weak model/external runtime/target internal/retry internal/codec/javaprops "
+	comparing  = " simulator/compare/... simulator/capacity/... internal/gitfiles "
 	values     = `
 		internal/codec/javaprops internal/codec/jsoncodec model model/source model/textfile runtime/lifecycle runtime/message `
 	settings = `
@@ -126,6 +127,7 @@ var mayReach = []importRule{
 	{"cmd/roboconf", "cmd connects everything", world + loadTests + engine + acme + conversion + cells + `
 		docs/reference docs/start cmd/roboconf/internal/... workflow
 		github.com/emersion/... simulator/calibrate simulator/explore simulator/rehearsal simulator/weak
+		simulator/compare/...
 		catalogue/... simulator/calibrate/history present runtime/... docker/... editor/... tui/... diagram/...
 		samples course/... internal/...
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt filippo.io/age
@@ -298,7 +300,7 @@ var mayReach = []importRule{
 	{"internal/trust", leaf, ""},
 	{
 		"cmd/roboconf/internal/userconfig", "cmd passes it to the terminal",
-		sourceParts + world + apiTypes + cells + conversion + loadTests + `
+		sourceParts + world + apiTypes + cells + conversion + loadTests + comparing + `
 		simulator/rehearsal simulator/weak model/external
 		catalogue/... course/... editor/... runtime/plan/... runtime/plugin/mustache samples tui/... diagram/...
 		runtime/environment runtime/environment/setup internal/codec/javaprops
@@ -635,6 +637,9 @@ var mayReach = []importRule{
 	{"simulator/capacity", inMemory, world + weakPoints},
 	{"simulator/capacity/stored", "it reads the files of a project, and knows no deployment", world + weakPoints + `
 		simulator/capacity internal/gitfiles`},
+	{"simulator/compare", inMemory, world + weakPoints + "simulator/capacity"},
+	{"simulator/compare/designs", "it reads folders and revisions; prices come from its caller", world + weakPoints +
+		comparing + "editor/..."},
 	{"simulator/explore", inMemory, world},
 	{"simulator/failover", inMemory, world},
 	{"simulator/fault", "it has only aliases, for the released import path", values + machines + "runtime/fault"},
@@ -655,7 +660,7 @@ var mayReach = []importRule{
 	{"simulator/visitor", inMemory, world},
 	{"simulator/weak", inMemory, world + weakPoints},
 	{"simulator/whatif", inMemory, world},
-	{"tui/...", screen, world + weakPoints + loadTests + cells + apiTypes + sourceParts + conversion + `
+	{"tui/...", screen, world + weakPoints + loadTests + comparing + cells + apiTypes + sourceParts + conversion + `
 		simulator/rehearsal runtime/api/client runtime/environment runtime/environment/setup internal/codec/javaprops
 		runtime/plan/... editor/... tui/... diagram/... samples course course/class github.com/fsnotify/fsnotify
 		github.com/sahilm/fuzzy

@@ -9,7 +9,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/config"
@@ -87,6 +89,31 @@ func (t Table) monthlyCost(p target.Part) (cost float64, date string) {
 	}
 
 	return t.prices[key] * float64(amount), cmp.Or(t.fetchDates[key], t.Date)
+}
+
+// MachinePrice is what one machine of a size costs in a month, without its disks and addresses.
+type MachinePrice struct {
+	Place, Size string // either is "" if the price applies to all
+	Month       float64
+	Date        string
+}
+
+// MachinePrices returns the prices of all machines in the table, the lowest first.
+func (t Table) MachinePrices() (list []MachinePrice) {
+	for _, key := range slices.Sorted(maps.Keys(t.prices)) {
+		place, size, isMachine := strings.Cut("."+key+".", "."+string(target.PartMachine)+".")
+		if isMachine {
+			list = append(list, MachinePrice{
+				Place: strings.Trim(place, "."),
+				Size:  strings.Trim(size, "."),
+				Month: t.prices[key] * hoursPerMonth,
+				Date:  cmp.Or(t.fetchDates[key], t.Date),
+			})
+		}
+	}
+
+	slices.SortStableFunc(list, func(a, b MachinePrice) int { return cmp.Compare(a.Month, b.Month) })
+	return list
 }
 
 // Bill is what an application costs in a month.
