@@ -29,14 +29,23 @@ const (
 // listEntry has the words by which users look for a form.
 type listEntry struct{ title, detail, keywords i18n.Text }
 
+// More words by which designers look for a kind of service.
+const (
+	busWords     i18n.Text = "messaging, event bus, pubsub"
+	programWords i18n.Text = "frontend, front end, microservice, application, rest"
+	// imageWords are the servers that have no package, and run from their images.
+	imageWords = "mongodb, nosql, kafka, elasticsearch, opensearch, minio, s3, keycloak"
+)
+
+var gatewayEntry = listEntry{
+	"%s (gateway, load balancer)", "routes requests to your web services",
+	i18n.Join(", ", "reverse proxy, api gateway, ingress", "lb, loadbalancer, load-balancer, router, entry point"),
+}
+
 // packageEntries has the entries of the built-in packages. Their titles are formats for the name of the package.
 var packageEntries = map[string]listEntry{
-	"haproxy": {
-		"%s (gateway, load balancer)", "routes requests to your web services", "reverse proxy, api gateway, ingress",
-	},
-	"nginx": {
-		"%s (gateway, load balancer)", "routes requests to your web services", "reverse proxy, api gateway, ingress",
-	},
+	"haproxy":    gatewayEntry,
+	"nginx":      gatewayEntry,
 	"postgresql": {title: "%s (database)", keywords: "db, sql, storage"},
 	"postgresql-ha": {
 		title: "%s (database with failover)", keywords: "high availability, cluster, standby, replication, patroni",
@@ -44,7 +53,7 @@ var packageEntries = map[string]listEntry{
 	"mariadb":    {title: "%s (database)", keywords: i18n.Join(", ", "db, sql, storage", i18n.Raw("mysql"))},
 	"redis":      {title: "%s (cache)", keywords: "key-value store, sessions"},
 	"memcached":  {title: "%s (cache)", keywords: "key-value store, sessions"},
-	"rabbitmq":   {title: "%s (queue)", keywords: "message queue, message broker, amqp"},
+	"rabbitmq":   {title: "%s (queue)", keywords: i18n.Join(", ", "message queue, message broker, amqp", busWords)},
 	"mosquitto":  {keywords: "message broker, mqtt"},
 	"prometheus": {keywords: "monitoring, metrics"},
 }
@@ -54,8 +63,13 @@ var usualPackages = []string{"haproxy", "postgresql", "rabbitmq", "redis"}
 
 // commandEntries has the entries of the forms for the user's own code.
 var commandEntries = map[edit.Role]listEntry{
-	edit.WebRole:    {"Web service or API", "your code, listening on a port", "command, http server, backend, website"},
-	edit.WorkerRole: {"Worker", "your code, running in the background", "command, consumer, daemon"},
+	edit.WebRole: {
+		"Web service or API", "your code, listening on a port",
+		i18n.Join(", ", "command, http server, backend, website", programWords),
+	},
+	edit.WorkerRole: {
+		"Worker", "your code, running in the background", i18n.Join(", ", "command, consumer, daemon", "background job"),
+	},
 	edit.JobRole:    {"Job", "your code, run once for each deployment", "command, task, migration"},
 }
 
@@ -147,7 +161,8 @@ func commandForm(r *load.Result, role edit.Role) *addForm {
 
 // imageForm returns the form for a service that runs an existing image.
 func imageForm(r *load.Result) *addForm {
-	entry := listEntry{"Image", "a container image from a registry", "docker image, container"}
+	entry := listEntry{title: "Image", detail: "a container image from a registry"}
+	entry.keywords = i18n.Join(", ", "docker image, container", i18n.Raw(imageWords))
 	name := settingField(edit.SettingImage)
 
 	return ownServiceForm(entry, name, "",

@@ -227,7 +227,9 @@ func TestEverydayWordsFindWhatToAdd(t *testing.T) {
 		"LANG=en_GB.UTF-8": {
 			"gateway": "gateway", "load balancer": "gateway", "proxy": "haproxy", "api": "Web service or API",
 			"worker": "Worker", "queue": "rabbitmq", "database": "(database)", "db": "(database)", "cache": "(cache)",
-			"command": "Web service or API",
+			"command": "Web service or API", "lb": "gateway", "router": "gateway", "frontend": "Web service or API",
+			"microservice": "Web service or API", "pubsub": "rabbitmq", "kafka": "Image", "mongo": "Image",
+			"postgres": "postgresql", "mysql": "mariadb", "broker": "rabbitmq", "background": "Worker",
 		},
 		"LANG=fr_FR.UTF-8": {
 			"passerelle": "passerelle", "répartiteur": "passerelle", "équilibreur": "passerelle", "api": "Service web",

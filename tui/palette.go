@@ -95,7 +95,7 @@ func (m *Model) commandItems() []overlay.Item {
 	fixed := 0 // the number of leading items that no other pane replaces
 	add := func(where i18n.Text, actions []pane.Action) {
 		for _, a := range actions {
-			item := overlay.Item{Title: a.Title, Detail: where, Key: a.Key, Off: a.Off, Do: a.Do}
+			item := overlay.Item{Title: a.Title, Detail: where, Key: a.Key, Off: a.Off, Do: a.Do, Keywords: a.Keywords}
 			switch at, isListed := positions[a.Title]; {
 			case !isListed:
 				positions[a.Title] = len(items)

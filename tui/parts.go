@@ -33,6 +33,7 @@ import (
 //	appController        opening folders, switching between them, adding packages
 //	weakPointController  the effect of losing each part of the application, and fixes
 //	capacityController   load tests, and the capacity that follows from them
+//	comparisonController the price of the design, and another design beside it
 //	lessonController     exercises and the tour
 //	welcomeScreen        recent applications and samples
 
@@ -127,6 +128,7 @@ func (m *Model) createParts(cfg Config) {
 	m.welcomeScreen = &welcomeScreen{shared: s, sessions: m.sessions, apps: m.apps, lessons: m.lessons}
 	m.parts = []part{m.files, m.edits, m.language, m.runs, m.apps, m.weak, m.lessons}
 
+	comparisons := &comparisonController{shared: s, jobs: m.jobs, apps: m.apps}
 	m.actions = []func() []pane.Action{
 		m.workspaceActions,
 		m.apps.addActions,
@@ -145,6 +147,7 @@ func (m *Model) createParts(cfg Config) {
 		m.prefs.editorPreferenceActions,
 		m.settingsActions,
 		m.serviceActions,
+		comparisons.actions,
 		m.lessons.classActions,
 		m.capacity.paletteActions,
 	}

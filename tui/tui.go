@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/runtime/environment/setup"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/compare/designs"
 	"github.com/roboconf/workbench/simulator/weak"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/overlay"
@@ -130,6 +131,8 @@ type Config struct {
 	// Prices returns what the application of a folder costs, without sending a request. It is nil if prices are not
 	// known.
 	Prices func(dir string, s *weak.Subject, r *weak.Report) []weak.Price
+	// PricesIn is like Prices, for the designs of a comparison.
+	PricesIn designs.PriceFunc
 	// Reopen is only set in a preview build, which lacks the clients of clouds. It arranges for the complete program to
 	// open a folder after this one has quit. The workbench offers that in place of promotion.
 	Reopen func(dir string) error

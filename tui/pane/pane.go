@@ -63,6 +63,8 @@ type Action struct {
 	Brief i18n.Text
 	// DesignBrief is like Brief, but for the Design lens.
 	DesignBrief i18n.Text
+	// Keywords are other words by which the palette finds the action.
+	Keywords i18n.Text
 }
 
 // AddComponent is the ID of the action of the root that adds a package or an application.

@@ -117,6 +117,7 @@ func runTerminal(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Conf
 	cfg.Deployments = openLabs.findDeployments
 	cfg.WeakPoints = !plain
 	cfg.Prices = h.Prices
+	cfg.PricesIn = h.PricesIn
 	cfg.DeploymentsEvery = 3 * time.Second
 	cfg.Labs = openLabs.availableLabs()
 	cfg.Browse = cli.Browse
