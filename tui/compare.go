@@ -3,9 +3,7 @@ package tui
 import (
 	"cmp"
 	"context"
-	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/roboconf/workbench/catalogue/harden"
@@ -19,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
+	"github.com/roboconf/workbench/workflow/loadtest"
 )
 
 // comparisonController shows the price of the working files, and compares them with another design.
@@ -78,10 +77,10 @@ func (cc *comparisonController) askForRate(r comparisonRequest) {
 		Title: "How many requests a second must it serve?",
 		Hint:  "such as 500",
 		Then: func(answer string) []pane.Intent {
-			rate, err := strconv.ParseFloat(strings.TrimSpace(answer), 64)
-			if isPositive := rate > 0 && !math.IsInf(rate, 0); err != nil || !isPositive {
+			rate, err := loadtest.ParseRate(answer)
+			if err != nil {
 				cc.askForRate(r)
-				return []pane.Intent{errorStatus(i18n.Errorf("the rate must be a number greater than 0"))}
+				return []pane.Intent{errorStatus(err)}
 			}
 
 			r.rate = rate

@@ -50,7 +50,7 @@ func TestWorkingFilesAreComparedWithAFolder(t *testing.T) {
 	p.See("+ machine of web")
 
 	p.Type("rmany\n")
-	p.See("greater than 0")
+	p.See("is not a number")
 	p.Type("500\n")
 	p.Keys("down", "down", "down")
 	p.See("? Serves 500/s")

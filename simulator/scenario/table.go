@@ -136,7 +136,7 @@ var stepTable = sync.OnceValue(func() *phrase.Table {
 		phrase.Form{
 			Text:  "expect schedules",
 			Value: ExpectSchedules{},
-			Does:  "check that each job has a next time, and none runs 60 times where once is meant",
+			Does:  "check that each job has a next time, and that no mistake in a schedule makes it run too often or too rarely",
 		},
 		phrase.Form{
 			Text:  "expect released",

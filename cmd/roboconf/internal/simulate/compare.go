@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -22,6 +21,7 @@ import (
 
 type compareOptions struct {
 	designs.Options
+	capacity    capacityOptions
 	dir, format string
 }
 
@@ -50,11 +50,9 @@ func CompareCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return nil, cobra.ShellCompDirectiveFilterDirs
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			for _, name := range []string{"rate", "cores"} {
-				value, _ := cmd.Flags().GetFloat64(name) // both flags are declared below
-				if isPositive := value > 0 && !math.IsInf(value, 0); cmd.Flags().Changed(name) && !isPositive {
-					return i18n.Errorf("--%s must be a number greater than 0", name)
-				}
+			var err error
+			if o.Capacity, err = o.capacity.parse(); err != nil {
+				return err
 			}
 
 			if slices.Contains(args, "") {
@@ -68,8 +66,8 @@ func CompareCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	f := cmd.Flags()
 	f.StringVar(&o.dir, "site", "", appdir.FolderUsage)
 	f.StringVar(&o.Environment, "to", "", "compare the designs as they would run in this environment")
-	f.Float64Var(&o.Capacity.Rate, "rate", 0, "also say whether each design serves this many requests a second")
-	f.Float64Var(&o.Capacity.Cores, "cores", 0, "number of cores of a host or a machine whose size is not in the files")
+	f.StringVar(&o.capacity.rate, "rate", "", "also say whether each design serves this many requests a second")
+	f.Float64Var(&o.capacity.cores, "cores", 0, "number of cores of a host or a machine whose size is not in the files")
 	f.Uint64Var(&o.Seed, "seed", 1, "seed of the random numbers")
 	cli.FormatFlag(cmd, &o.format, "text or json", "text", "json")
 	appdir.CompleteEnvironments(cmd, "to")
