@@ -70,7 +70,7 @@ var commandEntries = map[edit.Role]listEntry{
 	edit.WorkerRole: {
 		"Worker", "your code, running in the background", i18n.Join(", ", "command, consumer, daemon", "background job"),
 	},
-	edit.JobRole:    {"Job", "your code, run once for each deployment", "command, task, migration"},
+	edit.JobRole: {"Job", "your code, run once for each deployment", "command, task, migration"},
 }
 
 // kindChoices are the choices of the field for the kind of a service.

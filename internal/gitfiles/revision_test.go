@@ -32,7 +32,8 @@ func committed(t *testing.T, files map[string]string) string {
 	}
 
 	for _, args := range [][]string{
-		{"init", "-q"}, {"add", "-A"},
+		{"init", "-q"},
+		{"add", "-A"},
 		{"-c", "user.name=t", "-c", "user.email=t@example.org", "-c", "commit.gpgsign=false", "commit", "-qm", "first\n\nbody"},
 	} {
 		if out, err := gitCommand(t.Context(), dir, args...).CombinedOutput(); err != nil {
