@@ -77,7 +77,7 @@ var capacityCases = []capacityCase{
 		"datasette",
 		map[string]string{"requirements.txt": "datasette==0.65.8\n", "start.py": datasetteStart, "Procfile": "web: python start.py\n"},
 		[]string{"/shop/items.json", "/shop/items/7"},
-		[]sizing{{1, 0.2, 0, 0}, {2, 0.3, 0, 0}},
+		[]sizing{{1, 0.2, 0, 0}, {1, 0.4, 0, 0}}, // its data are a file, so it gets no balancer
 	},
 	{
 		"connections", flaskFiles(connectingApp), nil,
