@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/roboconf/workbench/model"
@@ -78,7 +79,7 @@ func TestConnectionsWaitForAFailover(t *testing.T) {
 func TestConnectionsDoNotWaitForEver(t *testing.T) {
 	simulateCluster(t, func(t *testing.T, n *network, a, _ *atomic.Int32, session caller) {
 		a.Store(standby)
-		time.Sleep(round)
+		advance(round)
 		expect(t, "a session on a demoted primary", session.ask(""), "closed")
 
 		began := time.Now()
@@ -93,10 +94,10 @@ func TestConnectionsDoNotWaitForEver(t *testing.T) {
 func TestSilenceDoesNotCutSessionsAtOnce(t *testing.T) {
 	simulateCluster(t, func(t *testing.T, n *network, a, _ *atomic.Int32, session caller) {
 		a.Store(silent)
-		time.Sleep(sessionSilence - round)
+		advance(sessionSilence - round)
 		expect(t, "before the limit", session.ask(""), "a")
 
-		time.Sleep(2 * round)
+		advance(2 * round)
 		expect(t, "after the limit", session.ask(""), "closed")
 	})
 }
@@ -104,13 +105,13 @@ func TestSilenceDoesNotCutSessionsAtOnce(t *testing.T) {
 func TestAPrimaryThatWakesUpGetsNothing(t *testing.T) {
 	simulateCluster(t, func(t *testing.T, n *network, a, b *atomic.Int32, _ caller) {
 		a.Store(silent)
-		time.Sleep(25 * time.Second)
+		advance(25 * time.Second)
 		b.Store(primary)
 		session := n.connect()
 		expect(t, "after the failover", session.ask(""), "b")
 
 		a.Store(primary)
-		time.Sleep(round)
+		advance(round)
 		expect(t, "a new connection", n.connect().ask(""), "b")
 		expect(t, "the session", session.ask(""), "b")
 	})
@@ -119,14 +120,20 @@ func TestAPrimaryThatWakesUpGetsNothing(t *testing.T) {
 func TestAWithdrawnPrimaryServesUntilItHandsOver(t *testing.T) {
 	simulateCluster(t, func(t *testing.T, n *network, a, b *atomic.Int32, session caller) {
 		n.setMembers("b", "a-")
-		time.Sleep(time.Hour)
+		advance(time.Hour)
 		expect(t, "the session", session.ask(""), "a")
 		expect(t, "a new connection", n.connect().ask(""), "a")
 
 		a.Store(standby)
 		b.Store(primary)
-		time.Sleep(round)
+		advance(round)
 		expect(t, "the session after the handover", session.ask(""), "closed")
 		expect(t, "a connection after the handover", n.connect().ask(""), "b")
 	})
+}
+
+// advance lets virtual time pass, and waits until the load balancer has reacted.
+func advance(d time.Duration) {
+	time.Sleep(d)
+	synctest.Wait()
 }
