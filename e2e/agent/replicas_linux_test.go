@@ -26,14 +26,16 @@ import (
 // caller is an agent with the service /vm/s0, which imports Users.* and writes down the URL that it gets at each start.
 type caller struct {
 	*fakeManager
-	t      *testing.T
+	t      testing.TB
 	dir    string
 	agent  *agent
 	client *http.Client
 	seq    uint64
+	// hasPrimary makes the replicas export primary_check.
+	hasPrimary bool
 }
 
-func newCaller(t *testing.T) *caller {
+func newCaller(t testing.TB) *caller {
 	c := &caller{fakeManager: newBoss(t), t: t, client: &http.Client{Transport: &http.Transport{}, Timeout: wait.Limit}}
 	c.dir = c.folder(nil)
 	c.agent = c.start(c.dir)
@@ -79,7 +81,7 @@ type replica struct {
 	isPrimary     atomic.Bool
 }
 
-func newReplica(t *testing.T, name string) *replica {
+func newReplica(t testing.TB, name string) *replica {
 	r := &replica{name: name}
 	r.server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, name) }))
 	r.check = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -94,11 +96,11 @@ func newReplica(t *testing.T, name string) *replica {
 	return r
 }
 
-// publish sends the exports of a replica. Those with BalanceTCP have a primary.
+// publish sends the exports of a replica.
 func (c *caller) publish(r *replica, balancing model.Balancing) {
 	host, port, _ := net.SplitHostPort(r.server.Listener.Addr().String())
 	values := []string{"ip", host, "load_balancing", string(balancing), "port", port}
-	if balancing == model.BalanceTCP {
+	if c.hasPrimary {
 		values = append(values, "primary_check", r.check.URL+"/primary")
 	}
 	values = append(values, "url", r.server.URL)
@@ -214,6 +216,7 @@ func TestConnectionsFollowThePrimary(t *testing.T) {
 	c := newCaller(t)
 	a, b := newReplica(t, "a"), newReplica(t, "b")
 	b.isPrimary.Store(true)
+	c.hasPrimary = true
 	c.publish(a, model.BalanceTCP)
 	c.publish(b, model.BalanceTCP)
 	c.request(lifecycle.DeployedStarted)
