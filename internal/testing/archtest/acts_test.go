@@ -28,7 +28,7 @@ var withoutRoute = map[string]string{
 	"packages: upgrade": onFiles, "packages: restore": onFiles, "packages: remove": onFiles,
 	"learn: check": onFiles, "learn: list": onFiles, "learn: pack": onFiles, "learn: unpack": onFiles,
 
-	"cron_files: add": onFiles, "cron_files: remove": onFiles,
+	"cron_files: add": onFiles, "cron_files: remove": onFiles, "compare: compare": onFiles,
 
 	"init: init": onFiles, "list: list": onFiles, "get: get": onFiles, "set: unset": onFiles,
 

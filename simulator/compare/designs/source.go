@@ -1,4 +1,4 @@
-// Package designs reads the designs that a user wants to compare, from folders and from git revisions.
+// Package designs reads the designs that a user wants to compare, from folders or git revisions.
 package designs
 
 import (
