@@ -102,6 +102,20 @@ func TestServiceCountsWithItsWorstReplica(t *testing.T) {
 	}
 }
 
+// A cluster adds etcd to the machines of the database.
+func TestNewServiceOnAKnownMachineIsNoNewWeakPoint(t *testing.T) {
+	member := lost("db", "/db", down(22), weak.OnMembers)
+	member.Services = append(member.Services, "etcd")
+	single, cluster := design(lost("db", "/db", lasting, weak.Kept)), design(member)
+
+	if got := verdictOf(Of(single, cluster)); !strings.HasPrefix(got, "B is more resilient.") {
+		t.Error(got)
+	}
+	if got := verdictOf(Of(cluster, single)); !strings.HasPrefix(got, "A is more resilient.") {
+		t.Error(got)
+	}
+}
+
 func TestFewerServicesAreNotCalledMoreResilient(t *testing.T) {
 	web := lost("web", "/web", lasting)
 	got := verdictOf(Of(design(web, lost("db", "/db", lasting)), design(web)))

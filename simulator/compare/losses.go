@@ -51,7 +51,14 @@ func (c *Comparison) parts(pairs []servicePair) (list []part) {
 		of := func(kind weak.Kind, title i18n.Text) part {
 			return part{kind, p.name(), i18n.Textf(title, p.label()), c.A.lossesOf(kind, p.a), c.B.lossesOf(kind, p.b)}
 		}
-		list = append(list, of(weak.Process, "process %s"), of(weak.Machine, "machine of %s"))
+
+		machine := of(weak.Machine, "machine of %s")
+		if p.a == nil || p.b == nil {
+			machine.a = withoutComparedMachines(machine.a, pairs, func(p servicePair) *services.Service { return p.a })
+			machine.b = withoutComparedMachines(machine.b, pairs, func(p servicePair) *services.Service { return p.b })
+		}
+
+		list = append(list, of(weak.Process, "process %s"), machine)
 	}
 
 	shared := func(kind weak.Kind, title i18n.Text) part {
@@ -59,6 +66,24 @@ func (c *Comparison) parts(pairs []servicePair) (list []part) {
 	}
 
 	return append(list, shared(weak.Host, "a shared host"), shared(weak.Server, "the whole server"))
+}
+
+// withoutComparedMachines leaves out the losses of machines that also have a service of both designs, unless they put
+// data at risk. The row of that service has the same outage, so it is no further weak point.
+func withoutComparedMachines(
+	losses []weak.Loss, pairs []servicePair, side func(servicePair) *services.Service,
+) (list []weak.Loss) {
+	for _, l := range losses {
+		isCompared := slices.ContainsFunc(pairs, func(p servicePair) bool {
+			return p.a != nil && p.b != nil && slices.Contains(l.Services, side(p).Name)
+		})
+
+		if !isCompared || riskOf(l) != safe {
+			list = append(list, l)
+		}
+	}
+
+	return list
 }
 
 func (d *Design) lossesOfKind(kind weak.Kind) (list []weak.Loss) {
