@@ -19,7 +19,7 @@ import (
 	"github.com/roboconf/workbench/simulator/weak"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
-	"github.com/roboconf/workbench/workflow/loadtest"
+	"github.com/roboconf/workbench/workflow/loadrun"
 )
 
 // capacityController runs load tests, and keeps the predicted capacity in the diagram up to date.
@@ -197,7 +197,7 @@ func (cc *capacityController) askForRate() {
 	}
 
 	ask.Then = func(answer string) []pane.Intent {
-		rate, err := loadtest.ParseRate(answer)
+		rate, err := loadrun.ParseRate(answer)
 		if err != nil && strings.Trim(answer, "0 ") != "" {
 			return []pane.Intent{errorStatus(err)}
 		}
@@ -235,7 +235,7 @@ func (cc *capacityController) askForLoad() {
 		return
 	}
 
-	load, found, err := loadtest.Read(cc.snap.FS)
+	load, found, err := loadrun.Read(cc.snap.FS)
 	if err != nil {
 		cc.message = errorStatus(err)
 		return
@@ -255,7 +255,7 @@ func (cc *capacityController) askForLoad() {
 		Hint:  i18n.Raw("/ /about"),
 		Text:  cc.paths,
 		Then: func(answer string) []pane.Intent {
-			if load.Requests, err = loadtest.ParseRequests(answer, http.MethodGet); err != nil {
+			if load.Requests, err = loadrun.ParseRequests(answer, http.MethodGet); err != nil {
 				return []pane.Intent{errorStatus(err)}
 			}
 
@@ -268,7 +268,7 @@ func (cc *capacityController) askForLoad() {
 }
 
 // confirmAndTest starts a load test. It asks first if the requests write, or if a development server may run.
-func (cc *capacityController) confirmAndTest(load loadtest.Description) {
+func (cc *capacityController) confirmAndTest(load loadrun.Description) {
 	project, err := openProject(cc.ws.Dir(), cc.snap, "")
 	if err != nil {
 		cc.message = errorStatus(err)
@@ -289,16 +289,16 @@ func (cc *capacityController) confirmAndTest(load loadtest.Description) {
 }
 
 // test runs a load test as a job, saves its measurement, and shows the result.
-func (cc *capacityController) test(project stored.Project, load loadtest.Description) {
+func (cc *capacityController) test(project stored.Project, load loadrun.Description) {
 	if off := cc.whyCannotTest(); off != "" { // the lab may have changed while the user was asked
 		cc.message = pane.ShowStatus{Text: off}
 		return
 	}
 
 	ws, rate := cc.ws, cc.rate
-	test := loadtest.Test{Lab: cc.runs.lab.(live.LoadTarget), Load: load}
+	test := loadrun.Test{Lab: cc.runs.lab.(live.LoadTarget), Load: load}
 
-	var result *loadtest.Result
+	var result *loadrun.Result
 	work := func(ctx context.Context, progress func(i18n.Text)) (err error) {
 		if test.Design, err = project.Design(ctx); err != nil {
 			return err

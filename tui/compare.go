@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
-	"github.com/roboconf/workbench/workflow/loadtest"
+	"github.com/roboconf/workbench/workflow/loadrun"
 )
 
 // comparisonController shows the price of the working files, and compares them with another design.
@@ -77,7 +77,7 @@ func (cc *comparisonController) askForRate(r comparisonRequest) {
 		Title: "How many requests a second must it serve?",
 		Hint:  "such as 500",
 		Then: func(answer string) []pane.Intent {
-			rate, err := loadtest.ParseRate(answer)
+			rate, err := loadrun.ParseRate(answer)
 			if err != nil {
 				cc.askForRate(r)
 				return []pane.Intent{errorStatus(err)}

@@ -54,7 +54,7 @@ const (
 	acme = `
 		runtime/platform/container/certs github.com/caddyserver/... github.com/mholt/acmez/v3 go.uber.org/... `
 	loadTests = `
-		workflow/loadtest simulator/capacity/... github.com/tsenart/vegeta/v12 golang.org/x/net `
+		workflow/loadrun simulator/capacity/... github.com/tsenart/vegeta/v12 golang.org/x/net `
 	// sockets is what a new proxy needs to take over the ports of the old one.
 	sockets = " internal/sys/takeover golang.org/x/sys "
 	clouds  = "runtime/target runtime/target/cloud internal/config/targetkeys model model/diag model/source "
@@ -676,7 +676,7 @@ var mayReach = []importRule{
 		language + machines + apiTypes + workflows + "present runtime/api/client runtime/plan/... internal/secret internal/parallel",
 	},
 	{
-		"workflow/loadtest", "commands and the terminal share it, so it gets its lab from them and shows nothing",
+		"workflow/loadrun", "commands and the terminal share it, so it gets its lab from them and shows nothing",
 		world + weakPoints + apiTypes + loadTests,
 	},
 	{"tui/theme", screen, cells + "internal/cell model/source model/diag"},

@@ -16,7 +16,7 @@ import (
 	"github.com/roboconf/workbench/simulator/capacity"
 	"github.com/roboconf/workbench/simulator/capacity/stored"
 	"github.com/roboconf/workbench/simulator/weak"
-	"github.com/roboconf/workbench/workflow/loadtest"
+	"github.com/roboconf/workbench/workflow/loadrun"
 )
 
 // capacityOptions are the flags of what-if that ask for a prediction of the capacity.
@@ -38,7 +38,7 @@ func (o capacityOptions) parse() (options capacity.Options, err error) {
 
 	options.Cores = o.cores
 	if o.rate != "" {
-		options.Rate, err = loadtest.ParseRate(o.rate)
+		options.Rate, err = loadrun.ParseRate(o.rate)
 	}
 
 	return options, err

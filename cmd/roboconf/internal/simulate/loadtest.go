@@ -22,7 +22,7 @@ import (
 	"github.com/roboconf/workbench/simulator/capacity"
 	"github.com/roboconf/workbench/simulator/capacity/stored"
 	"github.com/roboconf/workbench/simulator/weak"
-	"github.com/roboconf/workbench/workflow/loadtest"
+	"github.com/roboconf/workbench/workflow/loadrun"
 )
 
 // loadTestOptions are the flags of load-test.
@@ -55,7 +55,7 @@ func LoadTestCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			o.hasDuration = cmd.Flags().Changed("duration")
 
 			err := o.run(cmd.Context(), s, h, args[0], args[1:])
-			if errors.Is(err, loadtest.ErrInvalid) {
+			if errors.Is(err, loadrun.ErrInvalid) {
 				s.Notify("%s: %v", cmd.CommandPath(), err)
 				return cli.ErrProblems
 			}
@@ -66,7 +66,7 @@ func LoadTestCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 	flags := cmd.Flags()
 	flags.StringVar(&o.rate, "rate", "", "requests per second (default: raise the load until the lab is saturated)")
-	cli.DurationFlag(cmd, &o.duration, "duration", loadtest.DefaultDuration, "how long to measure")
+	cli.DurationFlag(cmd, &o.duration, "duration", loadrun.DefaultDuration, "how long to measure")
 	flags.StringVarP(&o.method, "method", "X", "", "method of the paths without one (default: GET, or POST with --body)")
 	flags.StringArrayVarP(&o.headers, "header", "H", nil, "header of all requests, as NAME:VALUE; can be repeated")
 	flags.StringVar(&o.body, "body", "", "body of the requests that write, or @FILE")
@@ -110,7 +110,7 @@ func (o loadTestOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, 
 		}
 	}
 
-	result, err := loadtest.Test{Lab: d.Client, Design: design, Load: load, Progress: s.Report}.Run(ctx)
+	result, err := loadrun.Test{Lab: d.Client, Design: design, Load: load, Progress: s.Report}.Run(ctx)
 	if err != nil {
 		return err
 	}
@@ -134,12 +134,12 @@ func (o loadTestOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, 
 func chooseLab(ctx context.Context, h *reach.Host, named string) (reach.Deployed, error) {
 	reference := cmp.Or(named, appdir.Current())
 	if _, environment := deployment.SplitReference(reference); environment != "" || reach.UsesLogin(reference) {
-		return reach.Deployed{}, loadtest.ErrNotLab
+		return reach.Deployed{}, loadrun.ErrNotLab
 	}
 
 	d, err := h.Choose(ctx, named)
 	if err == nil && (d.Environment != "" || d.Remote != nil || d.Manager != nil) {
-		return reach.Deployed{}, loadtest.ErrNotLab
+		return reach.Deployed{}, loadrun.ErrNotLab
 	}
 
 	return d, err
@@ -159,7 +159,7 @@ func isBehind(ctx context.Context, d reach.Deployed) bool {
 // describe returns the load that the arguments or a file describe, with the changes that the flags make.
 func (o loadTestOptions) describe(
 	ctx context.Context, s cli.Streams, project stored.Project, words []string,
-) (load loadtest.Description, err error) {
+) (load loadrun.Description, err error) {
 	switch {
 	case len(words) > 0 && o.file != "":
 		return load, i18n.Errorf("give either paths or --file, not both")
@@ -170,7 +170,7 @@ func (o loadTestOptions) describe(
 	case o.file != "":
 		load, err = readLoadFile(ctx, s, o.file)
 	default:
-		load, _, err = loadtest.Read(project.Files)
+		load, _, err = loadrun.Read(project.Files)
 	}
 
 	if err != nil {
@@ -189,7 +189,7 @@ func (o loadTestOptions) describe(
 	}
 
 	if o.rate != "" {
-		if load.Rate, err = loadtest.ParseRate(o.rate); err != nil {
+		if load.Rate, err = loadrun.ParseRate(o.rate); err != nil {
 			return load, err
 		}
 	}
@@ -202,18 +202,18 @@ func (o loadTestOptions) describe(
 	return load, load.Check()
 }
 
-func readLoadFile(ctx context.Context, s cli.Streams, file string) (loadtest.Description, error) {
+func readLoadFile(ctx context.Context, s cli.Streams, file string) (loadrun.Description, error) {
 	text, _, err := cli.ReadText(ctx, s, file)
 	if err != nil {
-		return loadtest.Description{}, err
+		return loadrun.Description{}, err
 	}
 
-	return loadtest.Parse(file, text)
+	return loadrun.Parse(file, text)
 }
 
 // describeArguments returns the load of the requests on the command line.
-func (o loadTestOptions) describeArguments(words []string) (loadtest.Description, error) {
-	load := loadtest.Default()
+func (o loadTestOptions) describeArguments(words []string) (loadrun.Description, error) {
+	load := loadrun.Default()
 
 	method := http.MethodGet
 	if o.body != "" {
@@ -221,7 +221,7 @@ func (o loadTestOptions) describeArguments(words []string) (loadtest.Description
 	}
 
 	var err error
-	if load.Requests, err = loadtest.ParseRequests(strings.Join(words, " "), cmp.Or(o.method, method)); err != nil {
+	if load.Requests, err = loadrun.ParseRequests(strings.Join(words, " "), cmp.Or(o.method, method)); err != nil {
 		return load, err
 	}
 
@@ -249,7 +249,7 @@ func (o loadTestOptions) describeArguments(words []string) (loadtest.Description
 }
 
 // printLoadTest prints a result, the limits that follow from it, and the next step.
-func printLoadTest(s cli.Streams, project stored.Project, result *loadtest.Result, prediction *capacity.Prediction) error {
+func printLoadTest(s cli.Streams, project stored.Project, result *loadrun.Result, prediction *capacity.Prediction) error {
 	file := filepath.Join(project.Dir, filepath.FromSlash(capacity.File))
 	if here, err := os.Getwd(); err == nil {
 		file = strings.TrimPrefix(file, here+string(filepath.Separator))

@@ -1,4 +1,4 @@
-package loadtest
+package loadrun
 
 import (
 	"context"

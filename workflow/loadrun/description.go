@@ -1,5 +1,5 @@
-// Package loadtest measures what the services of a lab need under a load of HTTP requests.
-package loadtest
+// Package loadrun measures what the services of a lab need under a load of HTTP requests.
+package loadrun
 
 import (
 	"cmp"
