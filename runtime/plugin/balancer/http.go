@@ -178,6 +178,8 @@ func removeConnectionHeaders(header http.Header) {
 // read.
 type requestBody struct {
 	from io.Reader
+	// reading is full while from is being read. Unlike a mutex, a channel lets virtual time pass in tests.
+	reading chan struct{}
 	// ended is closed by end, when the body is complete or no longer matters.
 	ended chan struct{}
 	end   func()
@@ -186,7 +188,7 @@ type requestBody struct {
 }
 
 func newRequestBody(from io.Reader) *requestBody {
-	b := &requestBody{from: from, ended: make(chan struct{})}
+	b := &requestBody{from: from, reading: make(chan struct{}, 1), ended: make(chan struct{})}
 	b.end = sync.OnceFunc(func() { close(b.ended) })
 
 	if from == http.NoBody {
@@ -204,11 +206,14 @@ func (b *requestBody) complete() {
 func (b *requestBody) Read(p []byte) (int, error) {
 	b.wasRead.Store(true)
 
-	n, err := b.from.Read(p)
+	b.reading <- struct{}{}
+	defer func() { <-b.reading }()
+
 	if b.isDiscarded.Load() {
 		return 0, io.ErrClosedPipe // Some bytes may be missing, so the member must not get the end.
 	}
 
+	n, err := b.from.Read(p)
 	if errors.Is(err, io.EOF) {
 		b.complete()
 	}
@@ -230,7 +235,11 @@ func (b *requestBody) discard(conn net.Conn) bool {
 
 	// A deadline would also end the wait for the next request.
 	timeout := time.AfterFunc(lingerTime, func() { _ = conn.SetReadDeadline(time.Now()) })
+
+	b.reading <- struct{}{}
 	_, err := io.CopyN(io.Discard, b.from, maxDiscardBytes)
+	<-b.reading
+
 	if !timeout.Stop() || !errors.Is(err, io.EOF) {
 		return false
 	}
