@@ -24,12 +24,18 @@ func BenchmarkFailover(b *testing.B) {
 	l.up()
 	l.startWriting()
 
-	var wrongOutcomes, wrongOutages int
+	var wrongOutcomes, wrongOutages, failovers int
+	var failoverTime time.Duration
 	for b.Loop() {
 		for n, f := range seededFaults(*failoverSeed, *failoverFaults) {
 			result := l.play(f)
 			fmt.Println(n+1, result) // the log of a benchmark is cut after ten lines
 			l.expectNoLostWrite(f.String())
+
+			if result.predicted.FailsOver {
+				failovers++
+				failoverTime += result.gap
+			}
 
 			predicted := time.Duration(result.predicted.Seconds * float64(time.Second))
 			if !result.isOutcomeRight() {
@@ -43,6 +49,7 @@ func BenchmarkFailover(b *testing.B) {
 
 	acknowledged, _ := l.counts()
 	b.ReportMetric(float64(acknowledged), "writes")
+	b.ReportMetric(failoverTime.Seconds()/float64(failovers), "s/failover")
 	b.ReportMetric(float64(wrongOutcomes), "wrong-outcomes")
 	b.ReportMetric(float64(wrongOutages), "wrong-outages")
 }
