@@ -61,3 +61,21 @@ func TestChoiceOfThePrimary(t *testing.T) {
 		expect(t, c.name, got, c.want)
 	}
 }
+
+func TestAnElectedMemberIsNotThePrimaryUntilItIsPromoted(t *testing.T) {
+	for _, c := range []struct {
+		status int
+		body   string
+		want   answer
+	}{
+		{200, `{"state": "running", "role": "replica"}`, isStandby},
+		{200, `{"state": "running", "role": "master"}`, isPrimary},
+		{503, `{"state": "running", "role": "primary"}`, isStandby},
+		{200, "OK", isPrimary},
+		{200, "", isPrimary},
+	} {
+		if got := readAnswer(c.status, []byte(c.body)); got != c.want {
+			t.Errorf("%d %s is read as %d, want %d", c.status, c.body, got, c.want)
+		}
+	}
+}

@@ -244,11 +244,10 @@ func askRole(ctx context.Context, transport *http.Transport, url string) answer 
 	}
 	defer response.Body.Close()
 
-	_, _ = io.Copy(io.Discard, io.LimitReader(response.Body, maxAnswerBytes)) // The connection can then be used again.
-
-	if response.StatusCode == http.StatusOK {
-		return isPrimary
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxAnswerBytes))
+	if err != nil {
+		return noAnswer
 	}
 
-	return isStandby
+	return readAnswer(response.StatusCode, body)
 }

@@ -1,6 +1,10 @@
 package balancer
 
-import "time"
+import (
+	"encoding/json"
+	"net/http"
+	"time"
+)
 
 // These durations say what follows when a member stops answering its check. Only the program that answers the check may
 // have failed, so the sessions get much more time than new connections.
@@ -21,6 +25,19 @@ const (
 	isStandby
 	isPrimary
 )
+
+// readAnswer interprets the response to a check. Patroni answers 200 as soon as a member has won the election, but
+// calls it a replica until it is promoted. Until then, the member would refuse all writes.
+func readAnswer(status int, body []byte) answer {
+	var member struct{ Role string }
+	_ = json.Unmarshal(body, &member) // Other checks may answer with any text.
+
+	if status != http.StatusOK || member.Role == "replica" {
+		return isStandby
+	}
+
+	return isPrimary
+}
 
 // role is what the checks of one member have shown.
 type role struct {
