@@ -80,9 +80,24 @@ func (p *planner) bindingsToClose() (paths []string) {
 	return paths
 }
 
-// keptData returns the paths of the instances that are undeployed without a loss, because their data stay in use.
+// keptData returns the paths of the instances that are undeployed without a loss, because their data stay in use, or
+// because they only served the cluster that a server leaves.
 func (p *planner) keptData() []string {
-	return slices.Concat(p.joining, p.leaving, p.bindingsToClose())
+	paths := slices.Concat(p.joining, p.leaving, p.bindingsToClose())
+
+	for _, server := range p.leaving {
+		machine := model.Parent(server)
+		member := p.have.Graph.Component(model.Find(p.have.Instances, server).Component)
+
+		for _, helper := range model.Find(p.have.Instances, machine).Children {
+			isImported := func(i model.Import) bool { return i.Prefix == helper.Component }
+			if slices.ContainsFunc(member.Imports, isImported) {
+				paths = append(paths, machine+"/"+helper.Name)
+			}
+		}
+	}
+
+	return paths
 }
 
 // closeClusters writes the steps that undeploy the bindings of the clusters that a server leaves.

@@ -131,6 +131,10 @@ func TestNoMemberAcceptsWritesWhenAServerLeavesItsCluster(t *testing.T) {
 		t.Fatalf("the plan is\n%s", p)
 	}
 
+	if !slices.Contains(p.KeepsData, "/db/server") || !slices.Contains(p.KeepsData, "/db/peer") {
+		t.Errorf("the data of %q are kept", p.KeepsData)
+	}
+
 	execute(t, h, w, p)
 }
 
