@@ -129,8 +129,7 @@ func (l *ledgerProject) forecast(f clusterFault) weak.Outcome {
 	return outcome
 }
 
-// play causes a fault while clients write, ends it, and waits until the cluster is whole again. It uses the engine
-// directly, because the manager may be stopped.
+// play causes a fault while clients write, ends it, and waits until the cluster is whole again.
 func (l *ledgerProject) play(f clusterFault) faultResult {
 	result := faultResult{clusterFault: f, predicted: l.forecast(f)}
 
@@ -140,9 +139,9 @@ func (l *ledgerProject) play(f clusterFault) faultResult {
 		containers = append(containers, l.container(machine))
 	}
 
-	victim := containers[1]
+	victim := 1
 	if f.onPrimary {
-		victim = containers[0]
+		victim = 0
 	}
 
 	if f.withoutManager {
@@ -150,7 +149,15 @@ func (l *ledgerProject) play(f clusterFault) faultResult {
 	}
 
 	acknowledged, failures := l.counts()
-	heal := l.injure(f.kind, victim, containers)
+
+	var heal func()
+	if f.kind == killMachine && !f.withoutManager { // a manager starts a container again that was killed without it
+		l.run("roboconf", "fault", "crash", "/"+before[victim])
+		heal = func() { l.run("roboconf", "fault", "heal") }
+	} else {
+		heal = l.injure(f.kind, containers[victim], containers)
+	}
+
 	if heal != nil {
 		l.must(retry.Sleep(l.t.Context(), faultDuration))
 	}
