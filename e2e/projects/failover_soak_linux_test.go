@@ -114,7 +114,7 @@ func (l *ledgerProject) checkReturnToSingleServer() {
 		l.t.Fatal("the primary has not handed over before its restart")
 	}
 
-	l.run("roboconf", "scale", "postgresql", "1", "--yes")
+	l.run("roboconf", "scale", "postgresql", "1", "--yes", "--force")
 	l.awaitWrites()
 	l.expectNoLostWrite("the return to a single server")
 
