@@ -74,6 +74,8 @@ func (w *pretended) Rollout() manager.RolloutStatus   { return manager.RolloutSt
 func (w *pretended) Graph() *model.Graph              { return &model.Graph{} }
 func (w *pretended) Instances() []*model.Instance     { return nil }
 
+func (w *pretended) Clusters() []simulator.ClusterStatus { return nil }
+
 func begin(v Speed) (*Session, *pretended) {
 	w := &pretended{}
 	return New(w, &model.Application{Graph: &model.Graph{}}, v), w
