@@ -11,7 +11,8 @@ import (
 )
 
 // expandAbbreviations returns the value for a typed text. If the field only allows its choices, each word that is the
-// prefix of exactly one choice is replaced by that choice.
+// prefix of exactly one choice is replaced by that choice. So is a prefix of a choice and of its longer variants, such
+// as postgresql and postgresql-ha.
 func (e *fieldEdit) expandAbbreviations(typed string) string {
 	if !e.Closed {
 		return typed
@@ -22,11 +23,23 @@ func (e *fieldEdit) expandAbbreviations(typed string) string {
 			return !strings.HasPrefix(NormalizeForSearch(strings.TrimPrefix(c.Value, "/")),
 				NormalizeForSearch(strings.TrimPrefix(word, "/")))
 		})
-		if len(found) != 1 || strings.Contains(found[0].Value, " ") {
-			return word
+		if choice, ok := commonStem(found); ok && !strings.Contains(choice, " ") {
+			return choice
 		}
-		return found[0].Value
+		return word
 	})
+}
+
+// commonStem returns the value of the choice that all the others start with, if there is one.
+func commonStem(choices []Choice) (string, bool) {
+	for _, stem := range choices {
+		differs := func(c Choice) bool { return !strings.HasPrefix(c.Value, stem.Value) }
+		if !slices.ContainsFunc(choices, differs) {
+			return stem.Value, true
+		}
+	}
+
+	return "", false
 }
 
 var listItemPattern = regexp.MustCompile(`[^, ]+`)
