@@ -147,6 +147,11 @@ func (i *Input) Draw(g *cell.Grid, t *theme.Theme, hint i18n.Text) int {
 		style = t.On(style, theme.Selection)
 	}
 
-	g.Put(-i.scrollX, 0, i.Text, style)
+	text, ellipsis := i.Text, t.Glyphs().Ellipsis
+	if end := i.scrollX + w; at < end-cell.Width(ellipsis) { // the mark must not hide the character at the cursor
+		text = cell.Cut(text, end, ellipsis)
+	}
+
+	g.Put(-i.scrollX, 0, text, style)
 	return at - i.scrollX
 }
