@@ -50,7 +50,11 @@ func TestLoadWithoutProbe(t *testing.T) {
 			"there is no component Queue",
 		},
 		{"load @Queue sessions 5", "there is no component Queue"},
-		{"load /back/mysql sessions 5", "MySQL has no probes"},
+		{
+			"load /back/mysql sessions 5",
+			"MySQL has no probes; for a rate of requests, use roboconf what-if --rate N, " +
+				"or else add a probe in probes/MySQL.measures",
+		},
 		{"load /front/haproxy requests 5", "no probe of HAProxy measures requests; they measure sessions"},
 	} {
 		r := Run(app, Options{Scenario: story(t, tt.line)})

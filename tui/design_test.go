@@ -64,7 +64,7 @@ func TestDesignFromNothingByKeys(t *testing.T) {
 	}
 
 	p.Type(">")
-	p.See("Nothing was changed", "haproxy publishes")
+	p.See("Nothing was changed", "haproxy has the one address")
 	p.Keys("esc", "ctrl+o")
 	p.Type("app.py\n")
 	p.Keys("ctrl+a")

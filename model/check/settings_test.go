@@ -165,7 +165,8 @@ func TestWrongRecipeSettings(t *testing.T) {
 			"restart; restart.delay; restart.unhealthy; job; on-lost; on-missing-import; stop-signal; stop-order; " +
 			"timeout.start; timeout.deploy; timeout.update; " +
 			"timeout.stop; timeout.undeploy; timeout.initialize; timeout.drain; timeout.ready; " +
-			"exec.setup; exec.client; image; build)",
+			"exec.setup; exec.client; " +
+			"quorum; replication; failover.time; failover.needs; switchover.time; image; build)",
 		"graph/db/recipe.properties:6:17 X_SETTING (long; 90s; 15m)",
 	})
 }
