@@ -58,9 +58,10 @@ listen primary
 END
 exec haproxy -db -f /tmp/haproxy.cfg`
 
-// handClient prints the time of each acknowledged write.
+// handClient prints the time of each acknowledged write. It gives up on a connection that hangs.
 const handClient = `while sleep 0.1; do
-	psql -q -h 127.0.0.1 -U postgres -c 'CREATE TABLE IF NOT EXISTS entries (); INSERT INTO entries DEFAULT VALUES' 2>/dev/null &&
+	timeout 1 psql -q -h 127.0.0.1 -U postgres \
+		-c 'CREATE TABLE IF NOT EXISTS entries (); INSERT INTO entries DEFAULT VALUES' 2>/dev/null &&
 		date +%s.%N
 done`
 
@@ -114,13 +115,20 @@ func (p *project) runByHand(image, script string, options ...string) string {
 func (l *ledgerProject) playByHand(kind faultKind, members []string, client string) (gap time.Duration) {
 	const standbys = "SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'"
 
+	// A former primary lists its standbys until it notices the failover, so the others must be standbys too.
 	primary := -1
 	l.awaitCluster("the primary has two standbys", func() bool {
-		primary = slices.IndexFunc(members, func(member string) bool {
-			out, _ := l.try("docker", "exec", member, "psql", "--host=/tmp", "--no-align", "--tuples-only", "--command", standbys)
-			return out == "2\n"
-		})
-		return primary >= 0
+		var answers []string
+		for _, member := range members {
+			out, _ := l.try("docker", "exec", member, "psql", "--host=/tmp", "--no-align", "--tuples-only",
+				"--command", "SELECT pg_is_in_recovery(), ("+standbys+")")
+			answers = append(answers, strings.TrimSpace(out))
+		}
+
+		primary = slices.Index(answers, "f|2")
+		slices.Sort(answers)
+
+		return slices.Equal(answers, []string{"f|2", "t|0", "t|0"})
 	})
 
 	writes := func() []string { return strings.Fields(l.run("docker", "logs", client)) }
