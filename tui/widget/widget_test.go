@@ -161,8 +161,8 @@ func TestInputShowsTheCursor(t *testing.T) {
 		want string
 	}{
 		{nil, 5, "56789"}, // the field has six columns, one for the cursor after the text
-		{[]string{"home"}, 0, "012345"},
-		{[]string{"right", "right"}, 2, "012345"},
+		{[]string{"home"}, 0, "01234…"},
+		{[]string{"right", "right"}, 2, "01234…"},
 		{[]string{"end"}, 5, "56789"},
 		{[]string{"left", "left"}, 3, "56789"},
 	} {
