@@ -6,6 +6,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
 // committed returns a repository with one commit of the given files. A text that begins with "-> " is a link.
@@ -13,7 +15,7 @@ func committed(t *testing.T, files map[string]string) string {
 	t.Helper()
 
 	if _, err := exec.LookPath("git"); err != nil {
-		t.Skip("git is not installed")
+		testenv.Missing(t, "git", err)
 	}
 
 	dir := t.TempDir()
