@@ -61,7 +61,7 @@ func TestFailoverOnHosts(t *testing.T) {
 	p.run("roboconf", "deploy", "staging", "--yes")
 	sql("INSERT INTO entries VALUES (2)")
 
-	// The first statement finds the primary gone, and is held until there is another one.
+	// The INSERT finds the primary gone, and is held until there is another one.
 	primary := sql("SELECT host(inet_server_addr())")
 	hosts.Unplug(t, primary)
 	sql("INSERT INTO entries VALUES (3)")
