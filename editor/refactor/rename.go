@@ -224,6 +224,10 @@ func (r *renamer) checkRenamable() error {
 		return i18n.Errorf("the platform gives its value to a variable of this very name; with another one it would have none")
 	}
 
+	if r.isReadByLoadBalancer() {
+		return i18n.Errorf("the load balancer for the replicas reads the variable by this name")
+	}
+
 	if l, found := r.stagesUsingIt(); found {
 		return i18n.Errorf("%s sets the variable of this name; remove that line first", l.Cite())
 	}

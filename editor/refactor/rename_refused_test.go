@@ -105,6 +105,14 @@ func TestRenameRefuses(t *testing.T) {
 			"it would have none",
 			nil,
 		},
+		{
+			"the port of a service with load balancing",
+			"graph/main.graph: exports: ip, ¦port = 8000",
+			"socket",
+			"the load balancer for the replicas reads the variable",
+			folder{"graph/main.graph": "VM {\n\tinstaller: target;\n\tchildren: Users;\n}\n\n" +
+				"Users {\n\tinstaller: script;\n\texports: ip, port = 8000, load_balancing = http;\n}\n"},
+		},
 		{"MOD-70 a dot behind a type", "graph/main.graph: exports: ip, ¦port = 8080", "VM.x", "is a type", nil},
 		{
 			"MOD-72 a variable of that name",

@@ -24,6 +24,17 @@ func hasSevereError(errs []syntax.Error) bool {
 
 func isNetwork(local string) bool { return model.IsNetworkName(local) }
 
+// isReadByLoadBalancer reports whether the renamed variable configures the load balancing of a component.
+func (r *renamer) isReadByLoadBalancer() bool {
+	read := []string{"port", model.LoadBalancing, model.PrimaryCheck}
+	if r.name.Kind != names.Variable || !slices.Contains(read, r.name.Text) {
+		return false
+	}
+
+	balancing := names.Name{Kind: names.Variable, Owner: r.name.Owner, Text: model.LoadBalancing}
+	return len(names.Uses(r.Snapshot, balancing)) > 0
+}
+
 // stagesUsingIt returns a line of a rollout file whose stages set the variable that is renamed.
 func (r *renamer) stagesUsingIt() (rollout.Line, bool) {
 	if r.name.Kind != names.Variable || r.name.Text != rollout.WeightVariable {
