@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"os"
 	"strconv"
+	"syscall"
 	"testing"
 
 	"github.com/roboconf/workbench/internal/sys/freeport"
@@ -58,10 +59,15 @@ func newSuccessor(t *testing.T, env ...string) *successor {
 	return s
 }
 
-func (s *successor) freePort() int {
+// freePort returns a port on which nothing listens.
+func (m *machine) freePort() int {
+	// A process that another test starts meanwhile would inherit the socket, and keep the port until it calls exec.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+
 	listener, err := freeport.Listen("127.0.0.1")
-	s.must(err)
-	s.must(listener.Close())
+	m.must(err)
+	m.must(listener.Close())
 
 	return listener.Addr().(*net.TCPAddr).Port
 }

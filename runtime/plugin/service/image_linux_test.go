@@ -2,13 +2,11 @@ package service
 
 import (
 	"cmp"
-	"net"
 	"os"
 	"path/filepath"
 	"strconv"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/sys/freeport"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -49,11 +47,7 @@ func TestAWebProgramMustAnswerThePageOfItsEnvironment(t *testing.T) {
 	for name, ownPath := range map[string]string{"without a path of its own": "/", "with one": "/healthz"} {
 		t.Run(name, func(t *testing.T) {
 			m := newMachine(t, model.Policy{Image: true, Run: model.RunImage}, nil)
-			listener, err := freeport.Listen("127.0.0.1")
-			m.must(err)
-
-			port := listener.Addr().(*net.TCPAddr).Port
-			m.must(listener.Close())
+			port := m.freePort()
 
 			encoded, err := program.Encode(program.Program{
 				Args: []string{os.Args[0], "shop"},
