@@ -49,6 +49,7 @@ var markers = map[string]marker{
 	"the container of that proxy":  {"docker/*.go", `"rbc\.proxy\.generation"`},
 	"the anonymous volumes of a":   {"docker/*.go", `mountedSuffix = `},
 	"the kit of a PostgreSQL":      {"internal/pgupgrade/*.go", `"roboconf-upgrade"`},
+	"a member of a PostgreSQL":     {"catalogue/packages/postgresql-ha/*", `/cluster`},
 	"what the proxy of one server": {"runtime/deployment/*.go", `servedFormat = #$`},
 }
 
