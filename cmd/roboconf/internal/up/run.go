@@ -243,8 +243,14 @@ const (
 func (r *runner) runWithRestarts(ctx context.Context, manager api.ManagerRequest) (err error) {
 	for quickCrashes := 0; quickCrashes < maxQuickCrashes; quickCrashes++ {
 		begun := time.Now()
+		isRestart := err != nil
 
-		if err = r.startManager(ctx, manager); err == nil {
+		err = r.startManager(ctx, manager)
+		if isRestart {
+			r.reportNextManager(err)
+		}
+
+		if err == nil {
 			err = r.runWithManager(ctx)
 		}
 
@@ -256,14 +262,21 @@ func (r *runner) runWithRestarts(ctx context.Context, manager api.ManagerRequest
 			quickCrashes = 0
 		}
 
-		if r.awaitOtherManager(ctx) {
-			r.out.notify("Another version of roboconf manages the deployment now.")
-		} else {
-			r.out.notify("The manager exited unexpectedly, and is being restarted.")
-		}
+		r.awaitOtherManager(ctx)
 	}
 
 	return err
+}
+
+// reportNextManager says why the manager has exited. That is only known after the attempt to start the next one,
+// because a newer version may take longer to start its manager than awaitOtherManager waits.
+func (r *runner) reportNextManager(startErr error) {
+	if startErr == nil && !r.change.StartedManager {
+		r.out.notify("Another version of roboconf manages the deployment now.")
+		return
+	}
+
+	r.out.notify("The manager exited unexpectedly, and is being restarted.")
 }
 
 func (r *runner) startManager(ctx context.Context, q api.ManagerRequest) error {
@@ -278,13 +291,13 @@ func (r *runner) startManager(ctx context.Context, q api.ManagerRequest) error {
 	return nil
 }
 
-// awaitOtherManager waits briefly for a manager that another command has started, and reports whether one runs. A newer
-// version of roboconf stops the older manager and then starts its own.
-func (r *runner) awaitOtherManager(ctx context.Context) bool {
+// awaitOtherManager waits briefly for a manager that another command has started. A newer version of roboconf stops the
+// older manager and then starts its own, and this gives it a head start.
+func (r *runner) awaitOtherManager(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 
-	return retry.Poll(ctx, 100*time.Millisecond, func() bool {
+	retry.Poll(ctx, 100*time.Millisecond, func() bool {
 		st, err := r.client.Status(ctx)
 		return err == nil && st.Running
 	})
