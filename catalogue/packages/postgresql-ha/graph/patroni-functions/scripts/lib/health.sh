@@ -9,9 +9,14 @@ current_role() {
 	END
 }
 
-# has_company succeeds if another member has the data too.
+# has_company succeeds if another member has the data too. pg_basebackup also streams, while it is still copying them.
 has_company() {
-	[[ $(sql <<<"SELECT pg_is_in_recovery() OR EXISTS (SELECT FROM pg_stat_replication WHERE state = 'streaming')") == t ]]
+	local answer
+	answer=$(sql <<-'END'
+		SELECT pg_is_in_recovery() OR
+			EXISTS (SELECT FROM pg_stat_replication WHERE state = 'streaming' AND application_name <> 'pg_basebackup')
+	END
+	) && [[ $answer == t ]]
 }
 
 patroni_says() { request "https://$host:$api_port/$1" --fail --output /dev/null; }
