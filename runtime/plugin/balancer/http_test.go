@@ -61,9 +61,12 @@ func TestAFrozenReplicaIsLeftOut(t *testing.T) {
 
 		first := make(chan string)
 		go func() { first <- n.connect().get(1) }()
-		time.Sleep(stallTime + probeTimeout + time.Millisecond)
+		time.Sleep(stallTime + time.Millisecond)
 
 		c := n.connect()
+		expect(t, "while it is probed", c.get(4), "b b b b")
+
+		time.Sleep(probeTimeout)
 		expect(t, "while it is frozen", c.get(4), "b b b b")
 
 		close(thawed)

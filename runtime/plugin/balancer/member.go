@@ -34,9 +34,8 @@ type member struct {
 	lifetime context.Context
 	end      context.CancelFunc
 
-	turn    turn
-	role    role
-	probing bool
+	turn turn
+	role role
 	// answeredAt is when the last probe succeeded.
 	answeredAt time.Time
 	// sessions ends when the open connections to the member must be closed.
@@ -109,11 +108,11 @@ func (p *pool) suspect(m *member) {
 	defer p.mu.Unlock()
 
 	hasJustAnswered := m.turn.health == healthy && time.Since(m.answeredAt) < stallTime
-	if m.probing || hasJustAnswered || m.lifetime.Err() != nil {
+	if m.turn.probing || hasJustAnswered || m.lifetime.Err() != nil {
 		return
 	}
 
-	m.probing = true
+	m.turn.probing = true
 	p.tasks.Go(func() {
 		for m.lifetime.Err() == nil && !p.probeOnce(m) {
 			_ = retry.Sleep(m.lifetime, probePause) // The loop checks the context.
@@ -133,12 +132,12 @@ func (p *pool) probeOnce(m *member) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	m.probing = m.turn.health != healthy // A call may have failed in the meantime.
-	if !m.probing {
+	m.turn.probing = m.turn.health != healthy // A call may have failed in the meantime.
+	if !m.turn.probing {
 		m.answeredAt = time.Now()
 	}
 
-	return !m.probing
+	return !m.turn.probing
 }
 
 // probe finds out whether a member accepts connections. If one of its requests has stalled, it must also answer a

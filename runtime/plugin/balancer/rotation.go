@@ -13,18 +13,25 @@ const (
 
 // turn is the state of a member in the rotation of a pool without a primary.
 type turn struct {
-	weight int
-	health health
-	credit int // grows while the member waits for its turn
+	weight  int
+	health  health
+	probing bool // a probe is finding out whether the member is healthy
+	credit  int  // grows while the member waits for its turn
 }
 
 // rank returns 0 for the members that normally get the calls, and higher numbers for those that only get calls if there
 // is no better one.
 func (t *turn) rank() int {
-	if t.weight == 0 {
-		return 2*int(t.health) + 1
+	state := t.health
+	if t.probing { // A request that reaches a frozen member is stuck there, so the others get them until it answers.
+		state = max(state, stalled)
 	}
-	return 2 * int(t.health)
+
+	if t.weight == 0 {
+		return 2*int(state) + 1
+	}
+
+	return 2 * int(state)
 }
 
 // nextTurn returns the index of the member that gets the next call, or -1 if none can. It uses the smooth weighted round
