@@ -62,7 +62,7 @@ func (cc *comparisonController) actions() []pane.Action {
 func (cc *comparisonController) askForOther(r comparisonRequest) {
 	cc.dispatch(pane.Ask{
 		Title: "Compare with",
-		Hint:  "a git revision such as HEAD~1, or a folder such as ../other",
+		Hint:  "a git revision such as HEAD~1, or a folder",
 		Text:  r.other,
 		Then: func(answer string) []pane.Intent {
 			r.other = cmp.Or(strings.TrimSpace(answer), designs.LastCommit)

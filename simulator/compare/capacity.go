@@ -54,11 +54,17 @@ func (c *Comparison) hasSameLoad() bool {
 	return a == nil || b == nil || slices.Equal(a.Requests, b.Requests)
 }
 
+// hasSameConditions reports whether the rates come from one load test, or from two that nothing else has slowed down.
+func (c *Comparison) hasSameConditions() bool {
+	a, b := c.A.Capacity.Measured, c.B.Capacity.Measured
+	return a == nil || b == nil || a.Date.Equal(b.Date) || (!a.BusyHost && !b.BusyHost)
+}
+
 // rateRow compares two rates, either of which may be nil. It only judges rates that are certain.
 func (c *Comparison) rateRow(topic Topic, title i18n.Text, a, b *float64, wordsA, wordsB i18n.Text) Row {
 	row := Row{Topic: topic, Title: title, A: wordsA, B: wordsB, Change: Unknown}
 	isKnown := func(rate *float64, p *capacity.Prediction) bool { return rate != nil && (*rate == 0 || isCertain(p)) }
-	if !isKnown(a, c.A.Capacity) || !isKnown(b, c.B.Capacity) || !c.hasSameLoad() {
+	if !isKnown(a, c.A.Capacity) || !isKnown(b, c.B.Capacity) || !c.hasSameLoad() || !c.hasSameConditions() {
 		return row
 	}
 
@@ -99,7 +105,7 @@ func (c *Comparison) servesRow() Row {
 	row.Title = i18n.Textf("Serves %s", capacity.RateWords(&c.B.Capacity.Rate))
 
 	a, b := answerOf(c.A.Capacity), answerOf(c.B.Capacity)
-	if a == notKnown || b == notKnown {
+	if a == notKnown || b == notKnown || !c.hasSameConditions() {
 		return row
 	}
 
@@ -122,7 +128,7 @@ func (c *Comparison) capacityVerdict() (lines []i18n.Text) {
 
 	rate := capacity.RateWords(&c.B.Capacity.Rate)
 	switch a, b := answerOf(c.A.Capacity), answerOf(c.B.Capacity); {
-	case c.B.Capacity.Rate == 0:
+	case c.B.Capacity.Rate == 0, !c.hasSameConditions():
 	case a == canServe && b == canServe:
 		lines = append(lines, i18n.Textf("Both can serve %s.", rate))
 	case a == cannotServe && b == cannotServe:
@@ -162,6 +168,10 @@ func (c *Comparison) capacityNotes() (notes []i18n.Text) {
 
 	if !c.hasSameLoad() {
 		notes = append(notes, "The designs were measured with different requests. Repeat one load test with the same ones.")
+	}
+
+	if !c.hasSameConditions() {
+		notes = append(notes, "The rates come from two load tests, and the computer was busy. Repeat them when it is quiet.")
 	}
 
 	return notes

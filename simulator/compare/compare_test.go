@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
@@ -169,6 +170,10 @@ func serving(highest float64, knowledge capacity.Knowledge, requests ...string) 
 
 func TestCapacityIsOnlyJudgedIfItIsCertain(t *testing.T) {
 	const unknown = "It is unknown which design serves more requests."
+
+	disturbed := serving(50, capacity.Measured)
+	disturbed.Capacity.Measured = &capacity.Source{Date: time.Unix(1, 0), BusyHost: true}
+
 	for name, c := range map[string]struct {
 		b    *Design
 		want string
@@ -179,6 +184,7 @@ func TestCapacityIsOnlyJudgedIfItIsCertain(t *testing.T) {
 		"stale":       {serving(200, capacity.Stale), unknown + " Both need"},
 		"upper bound": {serving(200, capacity.Unmeasured), unknown + " Both need"},
 		"other load":  {serving(200, capacity.Measured, "GET /cheap"), unknown},
+		"busy host":   {disturbed, unknown + " Both need"},
 		"unmeasured":  {design(), unknown},
 	} {
 		if got := verdictOf(Of(serving(100, capacity.Measured), c.b)); !strings.Contains(got, c.want) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io/fs"
+	"path"
 	"slices"
 	"strings"
 
@@ -64,6 +65,7 @@ func (p Project) Compare(ctx context.Context, nameA, nameB string, o Options) (*
 	}
 
 	for _, one := range []*analysis{first, second} {
+		one.isSameApplication = first.loaded.App.Descriptor.Name == second.loaded.App.Descriptor.Name
 		if err := one.run(ctx); err != nil {
 			return nil, cmp.Or(ctx.Err(), i18n.Errorf("%s: %w", one.name, err))
 		}
@@ -99,6 +101,9 @@ type analysis struct {
 	other  *source
 	letter string
 
+	// isSameApplication is set if both designs have the same name. Otherwise equal names of services mean nothing.
+	isSameApplication bool
+
 	loaded  *load.Result
 	subject *weak.Subject
 	design  compare.Design
@@ -112,6 +117,12 @@ func (an *analysis) load() (err error) {
 	if k := slices.IndexFunc(problems, check.Blocks); k >= 0 {
 		return i18n.Errorf("its files have errors, so it cannot be simulated. The first one is:\n%s",
 			diag.Translatable(problems[k].Text))
+	}
+
+	isInPrices := func(p diag.Problem) bool { return path.Dir(p.Place.File) == config.Prices && p.Level() == diag.Severe }
+	if k := slices.IndexFunc(problems, isInPrices); k >= 0 {
+		an.notes = append(an.notes, i18n.Textf("A price list of %s is not used, because it has an error: %s",
+			an.letter, diag.Translatable(problems[k].Text)))
 	}
 
 	o := weak.Options{Environment: an.Environment, Seed: an.Seed, MaxInstances: an.MaxInstances}
@@ -187,15 +198,15 @@ func (an *analysis) addPrices() {
 	}
 }
 
-// predictCapacity uses the design's own load test, or else that of the other design. The prediction marks the services
-// whose code differs from what was measured.
+// predictCapacity uses the design's own load test, or else that of the other design of the same application. The
+// prediction marks the services whose code differs from what was measured.
 func (an *analysis) predictCapacity(ctx context.Context) error {
 	measurement, err := stored.Read(an.files)
 	if err != nil {
 		return err
 	}
 
-	if measurement == nil {
+	if measurement == nil && an.isSameApplication {
 		measurement, _ = stored.Read(an.other.files) // the analysis of the other design reports an error
 		if measurement != nil {
 			an.notes = append(an.notes,
