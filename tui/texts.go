@@ -255,7 +255,7 @@ func (fc *fileController) handleRescan(ws *workspace.Workspace, changes []worksp
 		fc.notifyPanes(pane.Disk{Changes: changes})
 	}
 
-	affectsLab := func(c workspace.Change) bool { return !config.IsEnvironmental(c.File) && fc.needsPlan(c.File) }
+	affectsLab := func(c workspace.Change) bool { return !config.IsOutsideLab(c.File) && fc.needsPlan(c.File) }
 	if slices.ContainsFunc(changes, affectsLab) {
 		fc.applySavedFiles()
 	}

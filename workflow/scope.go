@@ -31,11 +31,11 @@ func (s modelScope) InSource(path string, created bool) bool {
 	return (s.session == nil || !s.session.FollowsSources()) && s.Scope.InSource(path, created)
 }
 
-// InModel reports whether a path belongs to the model. The files of environments do not, because they do not affect the
-// lab.
+// InModel reports whether a path belongs to the model. The files of environments and of load tests do not, because they
+// do not affect the lab.
 func (s modelScope) InModel(path string, folder bool) bool {
 	name, _ := filepath.Rel(s.dir, path) // both are absolute
 	name = filepath.ToSlash(name)
-	ofEnvironments := config.IsEnvironmental(name) || config.IsEnvironmental(name+"/") // a file, or its folder
-	return !ofEnvironments && (s.isModelOnly || s.Scope.InModel(path, folder))
+	isOutsideLab := config.IsOutsideLab(name) || config.IsOutsideLab(name+"/") // a file, or its folder
+	return !isOutsideLab && (s.isModelOnly || s.Scope.InModel(path, folder))
 }

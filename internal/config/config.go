@@ -42,6 +42,11 @@ func IsEnvironmental(file string) bool {
 	return slices.Contains([]string{Environments, Targets, Prices}, path.Dir(file))
 }
 
+// IsOutsideLab reports whether a change of a file leaves a running lab as it is.
+func IsOutsideLab(file string) bool {
+	return IsEnvironmental(file) || file == LoadFile || file == CapacityFile
+}
+
 // Path returns the path of the properties file with the given name in a folder such as Targets.
 func Path(folder, name string) string { return folder + "/" + name + Ext }
 
