@@ -20,7 +20,7 @@ func (ed *serviceEditor) exportBalancing(from, to *services.Service) bool {
 	g := ed.graph()
 	callee := g.Component(to.Component)
 	_, hasPort := ed.findExport(to.Component, "port")
-	if !hasPort || to.Job || to.External || check.HasOwnNetworks(ed.Model(), from.Component, to.Component) {
+	if !hasPort || to.Job || to.External || !check.ReachesAddress(ed.Model(), from.Component, to.Component) {
 		return false
 	}
 
@@ -51,9 +51,17 @@ func (d *Draft) publishesUDP(s *services.Service) bool {
 	})
 }
 
-// shareCalls lets the replicas of a service share the calls of the services that only use the first one. For calls to
-// its host name, it only adds a note, because the service may expect that name in its requests.
-func (ed *serviceEditor) shareCalls(s *services.Service) {
+// A hostNamePolicy says what happens to the calls to the host name of a service when it gets replicas.
+type hostNamePolicy int
+
+const (
+	keepHostNames    hostNamePolicy = iota // because the service may expect that name in its requests
+	replaceHostNames                       // with the address of a load balancer
+)
+
+// shareCalls lets the replicas of a service share the calls of the services that only use the first one. It adds a note
+// for each caller that it does not change.
+func (ed *serviceEditor) shareCalls(s *services.Service, hosts hostNamePolicy) {
 	var handled []string // the callers
 	for ed.err == nil {
 		problems := check.UnsharedCalls(ed.Model(), ed.files, s.Component)
@@ -65,13 +73,16 @@ func (ed *serviceEditor) shareCalls(s *services.Service) {
 		p := problems[at]
 		handled = append(handled, p.On)
 
-		if p.Code != diag.XFirstReplicaOnly || len(p.Fixes) == 0 {
+		switch {
+		case len(p.Fixes) == 0:
 			ed.note("the replicas of %s may not share the calls of %s; see roboconf check", s.Name, p.On)
-			continue
+		case p.Code == diag.XReplicasByName && hosts == keepHostNames:
+			ed.note("%s calls %s by its host name; to share these calls evenly, run roboconf check --fix --code %s",
+				p.On, s.Name, p.Code)
+		default:
+			ed.applyFix(p.Fixes[0])
+			ed.note("the replicas of %s share the calls of %s", s.Name, p.On)
 		}
-
-		ed.applyFix(p.Fixes[0])
-		ed.note("the replicas of %s share the calls of %s", s.Name, p.On)
 	}
 }
 

@@ -75,8 +75,34 @@ func TestACallByHostNameOnlyGetsANote(t *testing.T) {
 	p.change(own(Own{Name: "users", Image: "users", Port: 8000}))
 	p.change(own(Own{Name: "orders", Image: "orders", Variables: []string{"USERS_URL=http://users:8000"}}))
 
-	p.contains(p.change(counts("users", 2)), "may not share the calls of Orders")
+	p.contains(p.change(counts("users", 2)), "roboconf check --fix --code X_REPLICAS_BY_NAME")
 	p.has(ordersRecipe, "http://users:8000")
+}
+
+func TestWhichCallsByHostNameCanBeShared(t *testing.T) {
+	const balanced = "{{Users_0_ip}}:{{Users_0_port}}"
+
+	for name, c := range map[string]struct{ variable, callerNetworks, want, balancing string }{
+		"a URL":                   {"USERS_URL=http://users:8000", "back", "http://" + balanced, "load_balancing = http"},
+		"a web port":              {"USERS=users:8000", "front, back", "= " + balanced, "load_balancing = http"},
+		"from another network":    {"USERS=users:8000", "front", "users:8000", "!load_balancing"},
+		"a host name and no port": {"USERS_HOST=users", "back", "USERS_HOST = users", "!load_balancing"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			const usersRecipe = "graph/Users/recipe.properties"
+
+			p := newProject(t)
+			p.change(own(Own{Name: "users", Image: "users", Port: 8000}))
+			p.change(own(Own{Name: "orders", Image: "orders", Variables: []string{c.variable}}))
+			p.write(usersRecipe, p.files()[usersRecipe]+"networks = back\n")
+			p.write(ordersRecipe, p.files()[ordersRecipe]+"networks = "+c.callerNetworks+"\n")
+
+			said := p.change(func(d *Draft) error { return d.AddSharedReplica(t.Context(), "users") })
+			p.contains(said, "share the calls of Orders")
+			p.has(ordersRecipe, c.want)
+			p.has(graphFile, c.balancing)
+		})
+	}
 }
 
 func TestAnImporterOfAllVariablesKeepsItsReplicas(t *testing.T) {

@@ -22,6 +22,16 @@ const maxReplicas = 99
 // keep their paths, and therefore their machines and volumes. If a single replica has published a port, a load balancer
 // takes over that port.
 func (d *Draft) SetCount(ctx context.Context, name string, count int) error {
+	return d.setCount(ctx, name, count, keepHostNames)
+}
+
+// AddSharedReplica gives a service a second replica like SetCount, and also sends the calls to its host name through a
+// load balancer.
+func (d *Draft) AddSharedReplica(ctx context.Context, name string) error {
+	return d.setCount(ctx, name, 2, replaceHostNames)
+}
+
+func (d *Draft) setCount(ctx context.Context, name string, count int, hosts hostNamePolicy) error {
 	s, err := d.findService(name)
 	switch {
 	case err != nil:
@@ -60,7 +70,7 @@ func (d *Draft) SetCount(ctx context.Context, name string, count int) error {
 	}
 
 	if count > len(s.Copies) {
-		ed.shareCalls(s)
+		ed.shareCalls(s, hosts)
 	}
 
 	for n := len(s.Copies); n > count && ed.err == nil; n-- {

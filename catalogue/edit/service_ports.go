@@ -96,7 +96,7 @@ func (d *Draft) speaksHTTP(s *services.Service) bool {
 	port := d.portOf(s)
 	spec := d.Model().Images[s.Component]
 	return d.isSubtype(s.Component, backendFacet) || (spec != nil && spec.Values[image.KeyWeb] != "") ||
-		(port != 0 && d.runsProcfile(s.Component)) || port == 80 || port == 3000 || port == 5000 || port/1000 == 8
+		(port != 0 && d.runsProcfile(s.Component)) || services.IsWebPort(int(port))
 }
 
 // balancer returns the first service that is a load balancer, or nil if there is none.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/services"
 )
@@ -18,13 +17,13 @@ func UnsharedCalls(r *load.Result, fsys fs.FS, component string) []diag.Problem 
 	return newChecker(r, fsys).findUnsharedCalls(func(c *model.Component) bool { return c.Name == component })
 }
 
-// HasOwnNetworks reports whether one of some components is an image that names its networks. The address that it
-// exports may then be in a network that the others are not in.
-func HasOwnNetworks(r *load.Result, components ...string) bool {
-	return slices.ContainsFunc(components, func(name string) bool {
-		spec := r.Images[name]
-		return spec != nil && spec.Values[image.KeyNetworks]+spec.Values[image.KeyNetworkMode] != ""
-	})
+// ReachesAddress reports whether a caller is sure to reach the address that a callee exports. That address is in one of
+// the networks of the callee, so the caller must be in all of them.
+func ReachesAddress(r *load.Result, caller, callee string) bool {
+	joined := r.Images[caller].NetworkNames()
+	needed := r.Images[callee].NetworkNames()
+
+	return len(needed) > 0 && !slices.ContainsFunc(needed, func(name string) bool { return !slices.Contains(joined, name) })
 }
 
 // checkSharedCalls reports the components that call one of several replicas, where all could share the calls.
@@ -116,7 +115,7 @@ func (r *recipeChecker) checkCall(c call) []diag.Problem {
 	named := r.findNamedAddresses(c)
 	isBalanced := services.BalancingOf(r.graph, c.callee, c.callee.Name).IsValid() &&
 		services.ImportsVariable(r.graph, c.caller, c.callee.Name, model.LoadBalancing)
-	hasImportedPort := slices.ContainsFunc(named, func(a namedAddress) bool { return a.port == "" })
+	hasImportedPort := slices.ContainsFunc(named, func(a namedAddress) bool { return a.port == "" && !a.isBare })
 
 	p := problemOnType(diag.XFirstReplicaOnly, c.caller.Name, c.caller.Origin,
 		detail(diag.KindComponent, c.caller.Name), detail(diag.KindName, c.callee.Name))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/roboconf/workbench/model"
@@ -13,12 +14,16 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// namedAddress is a host name of a callee with a port, in a variable of an image.
+// namedAddress is a host name of a callee, usually with a port, in a variable of an image.
 type namedAddress struct {
 	place  source.Place
-	port   string // "" if the port is imported
+	port   string // "" if the port is imported, or if the name is bare
 	isHTTP bool
+	isBare bool // the program adds the port itself
 }
+
+// hostVariable matches the names of variables that usually hold a host name.
+var hostVariable = regexp.MustCompile(`(?i)(HOST|HOSTNAME|SERVER|ADDR|ADDRESS)$`)
 
 // findNamedAddresses returns the addresses in the variables of a caller that have a host name of the callee.
 func (r *recipeChecker) findNamedAddresses(c call) (found []namedAddress) {
@@ -44,8 +49,10 @@ func (r *recipeChecker) findNamedAddresses(c call) (found []namedAddress) {
 
 		a := namedAddress{place: file.place(e.Span(at[4], at[5])), isHTTP: at[2] >= 0}
 		switch {
-		case at[6] < 0 && !a.isHTTP:
+		case at[6] < 0 && !a.isHTTP && !hostVariable.MatchString(e.Key):
 			continue // A bare name may mean anything.
+		case at[6] < 0 && !a.isHTTP:
+			a.isBare = true
 		case at[6] < 0:
 			a.port = "80"
 		case e.Value[at[6]] != '{':
@@ -62,7 +69,7 @@ func (r *recipeChecker) findNamedAddresses(c call) (found []namedAddress) {
 // break the call, or that of another component.
 func (r *recipeChecker) shareCallsFix(c call, named []namedAddress) []diag.Fix {
 	exports, isPossible := r.missingExports(c, named)
-	if !isPossible || (len(named) > 0 && (HasOwnNetworks(r.result, c.caller.Name, c.callee.Name) || r.isCalledBack(c))) {
+	if !isPossible || (len(named) > 0 && !r.mayReplace(c, named)) {
 		return nil
 	}
 
@@ -83,6 +90,12 @@ func (r *recipeChecker) shareCallsFix(c call, named []namedAddress) []diag.Fix {
 	})
 
 	return []diag.Fix{{Title: diag.Say("Share the calls among the replicas of %s", c.callee.Name), Edits: edits}}
+}
+
+// mayReplace reports whether a call still works if an imported address replaces the host names in it.
+func (r *recipeChecker) mayReplace(c call, named []namedAddress) bool {
+	hasBareName := slices.ContainsFunc(named, func(a namedAddress) bool { return a.isBare })
+	return !hasBareName && ReachesAddress(r.result, c.caller.Name, c.callee.Name) && !r.isCalledBack(c)
 }
 
 // missingExports returns the entries that the exports of a callee lack for load balancing. It returns false if the callee
@@ -112,15 +125,20 @@ func (r *recipeChecker) missingExports(c call, named []namedAddress) (entries []
 	return entries, services.MayStartBalancing(r.graph, c.callee, c.caller)
 }
 
-// guessBalancing returns BalanceHTTP if the caller or the callee writes the address as an HTTP URL.
+// guessBalancing returns BalanceHTTP if the caller or the callee writes the address as an HTTP URL, or if its port is
+// a usual one of web servers.
 func (r *recipeChecker) guessBalancing(c call, named []namedAddress) model.Balancing {
 	url := regexp.MustCompile(`http://[${]+` + mangleName(c.callee.Name) + `_0_ip`)
 	exportsURL := slices.ContainsFunc(r.graph.Exports(c.callee), func(v model.Variable) bool {
 		return strings.HasPrefix(v.Value.Text, "http://$(ip):$(port)")
 	})
 
-	if exportsURL || slices.ContainsFunc(named, func(a namedAddress) bool { return a.isHTTP }) ||
-		url.MatchString(r.ownRecipeText(c.caller)) {
+	isWeb := func(a namedAddress) bool {
+		port, _ := strconv.Atoi(a.port) // an imported port counts as 0
+		return a.isHTTP || services.IsWebPort(port)
+	}
+
+	if exportsURL || slices.ContainsFunc(named, isWeb) || url.MatchString(r.ownRecipeText(c.caller)) {
 		return model.BalanceHTTP
 	}
 

@@ -51,6 +51,9 @@ func Entries(app *model.Application) (paths []string) {
 
 var portNamePattern = regexp.MustCompile(`[._-](port|PORT)([^a-z.][^.]*)?$|Port$`)
 
+// IsWebPort reports whether a port is one on which web servers usually listen.
+func IsWebPort(port int) bool { return port == 80 || port == 3000 || port == 5000 || port/1000 == 8 }
+
 func isPort(v model.Variable) bool { return v.RandomPort() || portNamePattern.MatchString(v.Name) }
 
 // instancesBehindPublishedPorts returns the paths of the programs that listen on a published port, or get requests

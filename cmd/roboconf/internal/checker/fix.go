@@ -68,6 +68,9 @@ type fixer struct {
 	workspace *workspace.Workspace
 	lastLoad  *load.Result
 
+	// remaining are the findings after the last fix.
+	remaining []diag.Problem
+
 	fixed   map[fixedFinding]int
 	created []string
 	moved   []source.Move
@@ -128,6 +131,7 @@ func (m *fixer) run(ctx context.Context) error {
 
 		change := m.nextChange(now)
 		if change.Empty() {
+			m.remaining = now.Problems
 			return nil
 		}
 
@@ -375,6 +379,12 @@ func (m *fixer) printReport() error {
 
 	for _, name := range slices.Sorted(maps.Keys(m.skipped)) {
 		progress("did not change %s: %s", name, locale.In(m.Language, skipReason(m.protected[name])))
+	}
+
+	for _, code := range m.Codes {
+		if slices.ContainsFunc(m.remaining, func(p diag.Problem) bool { return p.Code == code && len(p.Fixes) == 0 }) {
+			progress("%[1]s has no automatic fix here; roboconf explain %[1]s says what to write", code)
+		}
 	}
 
 	return nil

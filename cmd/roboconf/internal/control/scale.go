@@ -325,6 +325,10 @@ func (sc scaler) announce(counts []count, change *edit.Change) {
 		}
 	}
 
+	for _, note := range change.Notes {
+		s.Notify("%s", note)
+	}
+
 	others := slices.DeleteFunc(environment.List(sc.dir), func(name string) bool { return name == sc.environment })
 	switch {
 	case len(change.Files) == 0:
