@@ -60,13 +60,8 @@ func (p Project) open(ctx context.Context, name string) (*source, error) {
 		return p.workingFiles()
 	}
 
-	folder := name
-	if !filepath.IsAbs(name) {
-		folder = filepath.Join(p.Base, name)
-	}
-
+	folder, isDesign := p.FolderOf(name)
 	_, missing := os.Stat(folder)
-	isDesign := missing == nil && hasModel(os.DirFS(folder))
 	revision, inside, err := p.findRevision(ctx, name)
 
 	switch {
@@ -92,6 +87,20 @@ func (p Project) open(ctx context.Context, name string) (*source, error) {
 	}
 
 	return nil, i18n.Errorf("read the revision %s: %w", name, err)
+}
+
+// FolderOf returns the folder that the name of a design stands for, and reports whether it has an application.
+func (p Project) FolderOf(name string) (folder string, isDesign bool) {
+	switch {
+	case name == "":
+		folder = p.Dir
+	case filepath.IsAbs(name):
+		folder = name
+	default:
+		folder = filepath.Join(p.Base, name)
+	}
+
+	return folder, hasModel(os.DirFS(folder))
 }
 
 func (p Project) workingFiles() (*source, error) {

@@ -73,6 +73,8 @@ func (o capacityOptions) run(ctx context.Context, s cli.Streams, named, format s
 		return err
 	}
 
+	defer warnIfOutdated(ctx, s, dir) // after the report, where it stays in view
+
 	prediction, err := o.predict(ctx, project)
 	if err != nil {
 		return err

@@ -90,6 +90,12 @@ func (o compareOptions) run(ctx context.Context, s cli.Streams, args []string) e
 		return err
 	}
 
+	for _, name := range names {
+		if dir, isFolder := project.FolderOf(name); isFolder {
+			defer warnIfOutdated(ctx, s, dir) // after the verdict, where it stays in view
+		}
+	}
+
 	if o.format == "json" {
 		return cli.WriteJSON(s.Out, c, "")
 	}

@@ -57,6 +57,8 @@ func (o weakOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, name
 		return err
 	}
 
+	defer warnIfOutdated(ctx, s, dir) // after the report, where it stays in view
+
 	count, err := options.CheckSize(loaded)
 	if err != nil {
 		return err
