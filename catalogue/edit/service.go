@@ -219,13 +219,19 @@ func (d *Draft) writableVolumes(s *services.Service, c services.Copy) []string {
 	all := d.machineSetting(c.Machine, model.DockerVolumes)
 	if spec := d.Model().Images[s.Component]; spec != nil {
 		for _, item := range spec.List(image.KeyVolumes) {
-			if v, _ := image.ParseVolume(item); !v.ReadOnly { // a volume that contains variables counts as writable
+			if v, _ := image.ParseVolume(item); !v.ReadOnly && !isSettingsFile(v) { // one with variables counts as writable
 				all = append(all, item)
 			}
 		}
 	}
 
 	return all
+}
+
+// isSettingsFile reports whether a volume mounts one file of the project whose name shows that it holds settings.
+func isSettingsFile(v image.Volume) bool {
+	extensions := []string{".cfg", ".conf", ".env", ".ini", ".properties", ".toml", ".yaml", ".yml"}
+	return v.Kind == image.Bind && slices.Contains(extensions, path.Ext(v.Source))
 }
 
 // kindOf returns which database, cache or queue a service is, or "" if it is none of these.

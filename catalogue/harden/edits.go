@@ -24,7 +24,7 @@ func (a Application) Edit(ctx context.Context, d *edit.Draft, f weak.Fix, backup
 	d.SetTitle("", "fixed: %s", f.Title())
 	switch f.Remedy {
 	case weak.AddCopy:
-		return d.SetCount(ctx, f.Service, 2)
+		return d.AddSharedReplica(ctx, f.Service)
 	case weak.AddFailover:
 		return d.AddFailover(ctx, f.Service)
 	case weak.AddVolume:

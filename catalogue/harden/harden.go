@@ -37,15 +37,7 @@ func (a Application) Fixes(ctx context.Context, r *weak.Report) (list []weak.Fix
 	for _, remedy := range []weak.Remedy{
 		weak.AddVolume, weak.AddBackup, weak.AddRestart, weak.AddCopy, weak.AddFailover, weak.AddRepair,
 	} {
-		names := []string{""}
-		if remedy != weak.AddRepair && remedy != weak.AddBackup {
-			names = nil
-			for _, s := range a.Subject.Services.Services {
-				names = append(names, s.Name)
-			}
-		}
-
-		for _, name := range names {
+		for _, name := range a.servicesFor(remedy) {
 			f := weak.Fix{Name: string(remedy), Remedy: remedy, Service: name}
 			if name != "" {
 				f.Name += ":" + name
@@ -57,6 +49,35 @@ func (a Application) Fixes(ctx context.Context, r *weak.Report) (list []weak.Fix
 	}
 
 	return list
+}
+
+// maxInnerReplicas is the number of inner services for which a second replica is simulated. Each one reads the whole
+// application again, so a large application gets the next ones after these are fixed.
+const maxInnerReplicas = 10
+
+// servicesFor returns the names of the services on which a remedy is tried, or only "" if it is for the application.
+func (a Application) servicesFor(remedy weak.Remedy) (names []string) {
+	if remedy == weak.AddRepair || remedy == weak.AddBackup {
+		return []string{""}
+	}
+
+	inner := 0
+	for _, s := range a.Subject.Services.Services {
+		switch {
+		case remedy != weak.AddCopy:
+		case !a.canReplicate(&s):
+			continue
+		case !a.Subject.CanBeBalanced(&s):
+			inner++
+			if inner > maxInnerReplicas {
+				continue
+			}
+		}
+
+		names = append(names, s.Name)
+	}
+
+	return names
 }
 
 // isCandidate reports whether a fix is worth simulating for a loss, and endangers no data.
@@ -79,7 +100,7 @@ func (a Application) isCandidate(r *weak.Report, f weak.Fix, l weak.Loss) bool {
 	case weak.AddFailover:
 		return l.Kind == weak.Machine && l.Weak() && edit.IsSingleServer(a.Subject.Services.Named(f.Service))
 	case weak.AddCopy:
-		return l.Noticed() && a.canReplicate(a.Subject.Services.Named(f.Service))
+		return l.Noticed()
 	}
 
 	// A repair gives up the disk of any machine that is merely silent, and its rule applies to all environments.
@@ -97,7 +118,7 @@ func (a Application) canReplicate(s *services.Service) bool {
 			slices.ContainsFunc(other.Copies, func(c services.Copy) bool { return c.Machine == s.Copies[0].Machine })
 	}
 	isSingleProgram := len(s.Copies) == 1 && !s.Job && s.Kind == ""
-	return isSingleProgram && a.Subject.CanBeBalanced(s) &&
+	return isSingleProgram && (a.Subject.CanBeBalanced(s) || !s.Entry) &&
 		!slices.ContainsFunc(a.Subject.Services.Services, sharesData)
 }
 
@@ -163,6 +184,7 @@ func (a Application) evaluateFix(ctx context.Context, r *weak.Report, f *weak.Fi
 		}
 	}
 
+	f.Inner = f.Remedy == weak.AddCopy && !a.Subject.CanBeBalanced(a.Subject.Services.Named(f.Service))
 	f.Machines = len(fixed.App.Instances) - len(a.Subject.App.Instances)
 	return err == nil && f.Gains != nil
 }

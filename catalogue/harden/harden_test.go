@@ -121,6 +121,26 @@ func TestNoFixEndangersData(t *testing.T) {
 	}
 }
 
+func TestAnInnerServiceGetsAReplicaThatSharesItsCalls(t *testing.T) {
+	dir := t.TempDir()
+	must(t, os.CopyFS(dir, os.DirFS("testdata/pair")))
+
+	a, r := analyze(t, dir)
+	at := slices.IndexFunc(r.Fixes, func(f weak.Fix) bool { return f.Name == "copy:users" && f.Inner })
+	if at < 0 {
+		t.Fatalf("the fixes are %+v", r.Fixes)
+	}
+
+	write(t, a, r.Fixes[at])
+
+	_, r = analyze(t, dir)
+	for _, l := range r.Losses {
+		if slices.Equal(l.Services, []string{"users"}) && l.Weak() {
+			t.Errorf("still a weak point: %+v", l)
+		}
+	}
+}
+
 func TestNewVolumeHasANameOfItsOwn(t *testing.T) {
 	dir := shop(t, texts{"graph/VM/target.properties": "id = vm\nhandler = docker\nmachine.volumes = db:/dumps"})
 	a, r := analyze(t, dir)

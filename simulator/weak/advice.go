@@ -44,7 +44,7 @@ func (a Advice) Words() i18n.Text {
 	case AdviseStore:
 		return "nothing replicates the data; keep them in a managed service, or rely on backups"
 	case AdviseBalancing:
-		return "export load_balancing, so that callers move to another replica immediately"
+		return "let callers move to another replica immediately: apply the fix that roboconf check offers, or export load_balancing"
 	}
 
 	return "run a second replica on another machine"

@@ -248,6 +248,8 @@ type Fix struct {
 	Adds  []Loss `json:"adds,omitempty"` // the weak points that it introduces, such as a new load balancer
 	// Suspect is the file or the image which suggests that a service has data outside of any volume.
 	Suspect string `json:"suspect,omitempty"`
+	// Inner is set if the new replica shares the calls of other services, rather than the requests of users.
+	Inner bool `json:"inner,omitempty"`
 }
 
 // Risky reports whether a fix may lose or hide data once it is deployed.

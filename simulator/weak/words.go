@@ -243,6 +243,9 @@ func (f Fix) Cautions() (lines []i18n.Text) {
 	case AddCopy:
 		lines = append(lines, i18n.Plural(f.Machines, "%d more machine; replicas share no files and no memory",
 			"%d more machines; replicas share no files and no memory"))
+		if f.Inner {
+			lines = append(lines, "its callers use a load balancer, so it gets its own address in the header Host, not its name")
+		}
 		if f.Suspect != "" {
 			lines = append(lines,
 				i18n.Textf("check %s: with SQLite or uploads on its disk, each replica has different data", f.Suspect))
