@@ -248,6 +248,7 @@ func withSpread(e diagram.Edge, spread services.Spread, translate translator) di
 	switch spread {
 	case services.ToAll:
 		e.Label = translate(i18n.Textf("%s, shared", e.Label))
+		e.Obvious = false
 	case services.ToFirst:
 		e.Label = translate(i18n.Textf("%s, first only", e.Label))
 		e.Obvious = false

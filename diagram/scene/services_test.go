@@ -91,8 +91,9 @@ func TestLinesSayWhichReplicasGetTheCalls(t *testing.T) {
 				instance of VM { name: users; count: ` + c.count + "; instance of Users { name: users; } }"),
 		}, load.Options{}, nil).App
 
-		if got := (Key{App: app}).Fold(i18n.Text.String).Graph.Edges[0].Label; got != c.want {
-			t.Errorf("%+v: the label is %q", c, got)
+		got := (Key{App: app}).Fold(i18n.Text.String).Graph.Edges[0]
+		if got.Label != c.want || got.Obvious != (c.want == ":80") { // An obvious label is not drawn.
+			t.Errorf("%+v: the edge is %+v", c, got)
 		}
 	}
 }
