@@ -277,10 +277,16 @@ func (w *World) withoutStandbys(caller *instance, call visitor.Call) visitor.Cal
 		call.Last = c.state.Primary()
 	}
 
+	knowsMembers := len(call.To) > 0
 	call.To = slices.DeleteFunc(slices.Clone(call.To), func(to visitor.Endpoint) bool {
 		target := w.memberAt(to.Path)
 		return target != nil && target.cluster == c && !c.state.Serves(target.Path)
 	})
+
+	// Imports arrive one by one. A load balancer that only knows standbys holds the calls until the primary's arrives.
+	if len(call.To) == 0 && knowsMembers && call.Retried && c.state.Serves(call.Last) {
+		call.To = []visitor.Endpoint{{Path: call.Last}}
+	}
 
 	return call
 }

@@ -267,3 +267,31 @@ func TestCallsWithoutImports(t *testing.T) {
 		}
 	}
 }
+
+// A new replica may import a standby first. Its load balancer then holds the calls until it knows the primary.
+func TestAPushDoesNotDisturbACluster(t *testing.T) {
+	files := releaseOf(t, "",
+		tier{name: "Front", graph: listens + "imports: Web.*;", settings: reloads, machine: published, count: 1},
+		tier{name: "Web", graph: listens + "imports: DB.*;", settings: "image = web\n", count: 2},
+		tier{
+			name:     "DB",
+			graph:    "exports: ip, port = 80, load_balancing = tcp, primary_check = http://$(ip)/primary;",
+			settings: restarts + "replication = synchronous\nfailover.time = 22s",
+			count:    3,
+		})
+
+	for seed := range uint64(8) {
+		w := simulator.New(files.App, simulator.Options{Seed: seed, Recipes: files.Recipes})
+		w.Do(manager.DeployAndStart{})
+		w.Settle(time.Hour)
+		guest := w.Visit()
+
+		if err := w.Apply(scenario.Push{Component: "Web"}); err != nil || !w.Settle(2*time.Hour) {
+			t.Fatalf("the push does not end with seed %d: %v", seed, err)
+		}
+
+		if got := guest.Result(); got.Interrupted {
+			t.Errorf("seed %d: %s", seed, got)
+		}
+	}
+}
