@@ -53,13 +53,17 @@ func newCaller(t testing.TB) *caller {
 	policy.Ready = model.Ready{Kind: model.ReadyExec, Arg: "test -s " + c.dir + "/starts"}
 
 	m := world()
-	m.Graph = model.NewGraph([]*model.Component{
-		{Name: "VM", Installer: model.Ref{Name: "target"}, Children: []model.Ref{{Name: "Server"}}},
-		{Name: "Server", Installer: model.Ref{Name: "script"}, Imports: []model.Import{{Prefix: "Users", Name: "*"}}},
-	}, nil).WithPolicies(map[string]model.Policy{"Server": policy})
+	m.Graph = callerGraph().WithPolicies(map[string]model.Policy{"Server": policy})
 	c.send(m)
 
 	return c
+}
+
+func callerGraph() *model.Graph {
+	return model.NewGraph([]*model.Component{
+		{Name: "VM", Installer: model.Ref{Name: "target"}, Children: []model.Ref{{Name: "Server"}}},
+		{Name: "Server", Installer: model.Ref{Name: "script"}, Imports: []model.Import{{Prefix: "Users", Name: "*"}}},
+	}, nil)
 }
 
 // processIn returns the process that a file of the agent records, or an invalid one.
@@ -240,5 +244,50 @@ func TestConnectionsFollowThePrimary(t *testing.T) {
 	c.send(&message.AgentReset{})
 	if code := c.agent.code(); code != 0 || balancer.Alive() {
 		t.Errorf("exit code %d, or the load balancer is left\n%s", code, &c.agent.err)
+	}
+}
+
+// A job is a recipe, so the imports that arrive while it runs wait in the queue of the agent.
+func TestAJobReachesAPrimaryThatIsImportedLater(t *testing.T) {
+	t.Parallel()
+
+	c := newCaller(t)
+	c.hasPrimary = true
+
+	m := world()
+	m.Revision++
+	m.Graph = callerGraph().WithPolicies(map[string]model.Policy{"Server": {Job: true}})
+	c.send(m)
+
+	standby := newReplica(t, "standby")
+	c.publish(standby, model.BalanceTCP)
+
+	script := fmt.Sprintf("#!/bin/sh\necho $Users_size $Users_0_url >%s/starts\n"+
+		"until [ -e %[1]s/done ] || [ ! -d %[1]s ]; do sleep 0.1; done\n", c.dir)
+	job := c.send(&message.InstanceRequest{
+		Path: "/vm/s0", Status: lifecycle.DeployedStarted, Files: []message.File{inline("scripts/start.sh", script)},
+	})
+	wait.True(t, "the job runs", func() bool {
+		text, _ := os.ReadFile(filepath.Join(c.dir, "starts"))
+		return len(text) > 0
+	})
+
+	first := newReplica(t, "a")
+	first.isPrimary.Store(true)
+	c.publish(first, model.BalanceTCP)
+	c.awaitAnswers("the job reaches the primary", "aa")
+
+	second := newReplica(t, "b")
+	first.isPrimary.Store(false)
+	second.isPrimary.Store(true)
+	c.publish(second, model.BalanceTCP)
+	c.awaitAnswers("the job reaches the next primary", "bb")
+
+	if err := os.WriteFile(filepath.Join(c.dir, "done"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	if result := c.result(job); result.Outcome != message.Done {
+		t.Errorf("%+v", result)
 	}
 }

@@ -105,6 +105,8 @@ func (j *journaledAgent) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	case programsQuery:
 		ev <- j.agent.Programs(now)
 		return nil
+	case poolsOpened:
+		return nil
 	case journal.TakeImage:
 		return []fsm.Effect{compactJournal{image: j.agent.Image()}}
 	case retryPublish:
@@ -140,7 +142,7 @@ func (h *effectHandler) Record(steps []eventloop.Step) error {
 		}
 
 		switch s.Event.(type) {
-		case retryPublish, programsQuery, viewRequest:
+		case retryPublish, programsQuery, viewRequest, poolsOpened:
 			step.Event = agent.Output{} // The journal leaves this event out.
 		}
 
@@ -148,7 +150,7 @@ func (h *effectHandler) Record(steps []eventloop.Step) error {
 	}
 
 	h.machine.counts = h.machine.counts[:0]
-	h.balancer.Follow(h.machine.agent.ViewOf)
+	h.balancer.Follow(h.machine.agent.LatestViews)
 
 	if err := h.journal.Record(h.steps, h.earlyUpdate(steps)); err != nil {
 		return err

@@ -64,7 +64,7 @@ func (h *effectHandler) execContext(ctx context.Context, path string) (none serv
 		return none, err
 	}
 
-	if err := h.balancer.Open(ctx, &r.View); err != nil {
+	if err := h.openPools(ctx, &r.View); err != nil {
 		return none, err
 	}
 

@@ -16,7 +16,7 @@ func (h *effectHandler) newBalancer() *balancing.Keeper {
 	c := &h.cfg
 
 	return balancing.NewKeeper(balancing.Options{
-		Dir:     c.pathOf("balancer"),
+		Dir:     c.pathOf(balancing.Folder),
 		Scope:   c.Scope,
 		Command: c.Balancer,
 		Log:     c.Log,
@@ -46,10 +46,25 @@ func (h *effectHandler) openBalancer(ctx context.Context, r agent.Run) error {
 		h.balancer.Prune(&r.View)
 	}
 
-	err := h.balancer.Open(ctx, &r.View)
+	err := h.openPools(ctx, &r.View)
 	if err != nil && (r.Op == lifecycle.Stop || r.Op == lifecycle.Undeploy) {
 		h.cfg.Log.Warn("a recipe runs without the load balancer", "path", r.View.Path, "error", err)
 		return nil
+	}
+
+	return err
+}
+
+// poolsOpened is an internal event that only causes a step, after which the pools follow the imports. The journal leaves
+// it out.
+type poolsOpened struct{}
+
+// openPools waits until the pools of a view accept connections. A new pool has the replicas of the view, so it must
+// catch up with the imports that have arrived since.
+func (h *effectHandler) openPools(ctx context.Context, v *agent.View) error {
+	err := h.balancer.Open(ctx, v)
+	if len(h.balancer.PoolsOf(v.Path)) > 0 {
+		h.loop.Post(poolsOpened{})
 	}
 
 	return err

@@ -18,6 +18,9 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/process"
 )
 
+// Folder is the name of the folder of the load balancer, in the folder of the agent.
+const Folder = "balancer"
+
 // These are the files in the folder of the load balancer.
 const (
 	// LogFile says which replicas were left out, and which one became the primary.
@@ -55,6 +58,12 @@ type status struct {
 	Process process.ID `json:"process"`
 	// Errors has an entry for the address of each pool. It is "" if the address is open.
 	Errors map[netip.AddrPort]string `json:"errors"`
+}
+
+// ReadPools returns the pools that the agent has written to a folder.
+func ReadPools(dir string) ([]balancer.Pool, error) {
+	entries, err := readEntries(dir)
+	return poolsOf(entries), err
 }
 
 // readEntries returns the pools in a folder. A missing file has none.

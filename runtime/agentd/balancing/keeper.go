@@ -197,11 +197,16 @@ func (k *Keeper) addLocked(importer string, s replicas.Service) error {
 }
 
 // Follow gives each pool the replicas that its instance imports now. It must be called after each step of the agent,
-// because imports also change without a recipe, for instance while their instance is starting.
-func (k *Keeper) Follow(viewOf func(path string) agent.View) {
+// because imports also change without a recipe, for instance while a job runs. It only calls views if there is a pool.
+func (k *Keeper) Follow(views func() func(path string) agent.View) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
+	if len(k.entries) == 0 && k.unsaved == nil {
+		return
+	}
+
+	viewOf := views()
 	changed := k.unsaved != nil
 	for n, e := range k.entries {
 		v := viewOf(k.options.Scope + e.Importer)

@@ -47,7 +47,8 @@ func fold(k *Keeper, v agent.View) []agent.Imports { return k.Fold(agent.Run{Vie
 func follow(t *testing.T, k *Keeper, imports ...agent.Import) string {
 	t.Helper()
 
-	k.Follow(func(string) agent.View { return view(imports...) })
+	viewOf := func(string) agent.View { return view(imports...) }
+	k.Follow(func() func(string) agent.View { return viewOf })
 
 	entries, err := readEntries(k.options.Dir)
 	if err != nil || len(entries) == 0 {
