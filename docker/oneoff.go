@@ -64,6 +64,13 @@ func (h *Handler) RunOneOff(ctx context.Context, spec target.Spec, t Terminal, q
 		return target.ErrSecondServer
 	}
 
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	if setup.HasPools() {
+		t.In = machine.withPools(ctx, q.Path, t.In)
+	}
+
 	t.In, err = execwire.WithHeader(setup, t.In)
 	if err != nil {
 		return err
@@ -139,14 +146,15 @@ func testSetup(
 	return setup, err
 }
 
+// runHelper is the execwire.Transport to the container.
+func (c machineContainer) runHelper(ctx context.Context, command []string, in io.Reader, out, errOut io.Writer) error {
+	_, err := c.engine.Shell(ctx, c.ID, Terminal{In: in, Out: out, Err: errOut}, command)
+	return err
+}
+
 // exportContext returns the variables and the other settings of an instance, as its agent has resolved them.
 func (c machineContainer) exportContext(ctx context.Context, instance string) ([]byte, error) {
-	transport := func(ctx context.Context, command []string, in io.Reader, out, errOut io.Writer) error {
-		_, err := c.engine.Shell(ctx, c.ID, Terminal{In: in, Out: out, Err: errOut}, command)
-		return err
-	}
-
-	session, err := execwire.Open(ctx, transport, execwire.Request{Mode: execwire.Export, Path: instance})
+	session, err := execwire.Open(ctx, c.runHelper, execwire.Request{Mode: execwire.Export, Path: instance})
 	if failure, isFailure := errors.AsType[*execwire.Failure](err); isFailure && failure.Code != execwire.ExportFailed {
 		return nil, target.ErrOlderContainer
 	}

@@ -3,11 +3,14 @@
 package projects
 
 import (
+	"bufio"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/internal/testing/wait"
@@ -104,4 +107,73 @@ func (p *project) awaitReplicas() {
 		}
 		return nil
 	})
+}
+
+// awaitThirdReplica is a program that calls users until three replicas have answered.
+const awaitThirdReplica = `import os, time, urllib.request as r
+seen = set()
+while len(seen) < 3:
+    seen.add(r.urlopen(os.environ["USERS_URL"], b"").read())
+    print("replicas:", len(seen), flush=True)
+    time.sleep(0.2)
+`
+
+// A scheduled task and a one-off command run in containers without an agent.
+func TestRunningCommandsReachANewReplica(t *testing.T) {
+	t.Parallel()
+
+	p := newProject(t, "replicas")
+	p.replace("compose.yaml", "18000", fmt.Sprint(p.port))
+	p.replace("compose.yaml", `"./orders.py:/orders.py:ro"`, `"./orders.py:/orders.py:ro", "./await.py:/await.py:ro"`)
+	p.write("await.py", awaitThirdReplica)
+	p.run("roboconf", "init")
+	p.run("roboconf", "check", "--fix", "--code=X_REPLICAS_BY_NAME")
+	p.run("roboconf", "cron", "add", "0 3 1 1 *", "--name", "await", "--service", "orders", "--", "python", "/await.py")
+	p.up()
+	p.awaitEvenSpread(2, "one")
+
+	var outputs []*bufio.Reader
+	for _, args := range [][]string{
+		{"cron", "run", "await"},
+		{"run", "orders", "--", "python", "/await.py"},
+		{"exec", "orders", "--", "python", "/await.py"},
+	} {
+		cmd := p.command("roboconf", args...)
+		out, err := cmd.StdoutPipe()
+		p.must(errors.Join(err, cmd.Start()))
+
+		timeout := time.AfterFunc(5*time.Minute, func() { _ = cmd.Process.Kill() })
+		t.Cleanup(func() {
+			timeout.Stop()
+			_ = cmd.Process.Kill() // It has usually exited.
+			_ = cmd.Wait()
+		})
+
+		output := bufio.NewReader(out)
+		p.readUntil(output, "replicas: 2")
+		outputs = append(outputs, output)
+	}
+
+	p.replace("compose.yaml", "replicas: 2", "replicas: 3")
+	p.up()
+
+	for _, output := range outputs {
+		p.readUntil(output, "replicas: 3")
+	}
+}
+
+// readUntil reads the output of a command up to a line with a text.
+func (p *project) readUntil(output *bufio.Reader, text string) {
+	p.t.Helper()
+
+	for {
+		line, err := output.ReadString('\n')
+		if strings.Contains(line, text) {
+			return
+		}
+
+		if err != nil {
+			p.t.Fatalf("the output ends before %q: %v", text, err)
+		}
+	}
 }

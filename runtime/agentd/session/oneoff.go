@@ -5,13 +5,11 @@ import (
 	"context"
 	"encoding/json"
 	"io"
-	"log/slog"
 	"os"
 	"slices"
 
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/runtime/plugin/balancer"
 	"github.com/roboconf/workbench/runtime/plugin/relay"
 	"github.com/roboconf/workbench/runtime/plugin/service"
 )
@@ -71,12 +69,11 @@ func (h *helper) runOneOff(
 		}
 	}
 
-	replicas := balancer.New(slog.New(slog.DiscardHandler))
-	defer replicas.Close()
-
-	for address, err := range replicas.Apply(instance.Pools) {
-		return exitCannotRun, i18n.Errorf("open %s for the replicas of a service: %w", address, err)
+	stopBalancer, err := h.startBalancer(instance.Pools)
+	if err != nil {
+		return exitCannotRun, err
 	}
+	defer stopBalancer()
 
 	if name, err := os.Hostname(); err == nil && slices.Contains(instance.Env, "HOSTNAME="+exported.Hostname) {
 		instance.Env = withVariable(instance.Env, "HOSTNAME="+name)

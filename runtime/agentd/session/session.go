@@ -41,6 +41,9 @@ type helper struct {
 	interrupts chan struct{}
 	terminates chan struct{}
 	info       []byte // the payload of the Ready frame of a command
+
+	pools        chan string // holds the latest line of the Pools frames
+	partialPools []byte      // the beginning of the next line
 }
 
 // Serve answers a request, with the socket of the agent in dir.
@@ -69,6 +72,7 @@ func serve(ctx context.Context, in io.Reader, out io.Writer, work func(context.C
 		sizes:      make(chan string, 1),
 		interrupts: make(chan struct{}, 1),
 		terminates: make(chan struct{}, 1),
+		pools:      make(chan string, 1),
 	}
 
 	go func() {
@@ -97,11 +101,13 @@ func serve(ctx context.Context, in io.Reader, out io.Writer, work func(context.C
 
 // serveRequest serves a request according to its mode, and returns the exit code.
 func (h *helper) serveRequest(ctx context.Context, dir string, q execwire.Request) (code int, err error) {
-	if q.Mode == execwire.Flush {
+	switch q.Mode {
+	case execwire.Flush:
 		return 0, h.flushRedis(ctx, dir, q.Args)
-	}
-	if q.Mode == execwire.Export {
+	case execwire.Export:
 		return h.exportContext(dir, q.Path)
+	case execwire.FollowPools:
+		return 0, h.sendPools(ctx, dir)
 	}
 
 	instance, err := queryAgent(dir, q.Path)
@@ -144,6 +150,8 @@ func (h *helper) receiveFrames(in io.Reader) {
 			sendLatest(h.interrupts, struct{}{})
 		case kind == execwire.Terminate:
 			sendLatest(h.terminates, struct{}{})
+		case kind == execwire.Pools:
+			h.receivePools(payload)
 		}
 	}
 }

@@ -27,6 +27,7 @@ type Lookup func(ctx context.Context, path string) (service.ExecContext, error)
 // lookupResponse is what an agent tells a helper. Env and Problem are bytes, because JSON would alter strings that are
 // not UTF-8.
 type lookupResponse struct {
+	execwire.ExportInfo
 	Instance service.ExecContext
 	Env      [][]byte
 	Problem  []byte
@@ -36,6 +37,7 @@ type lookupResponse struct {
 // newLookupResponse returns the response for the result of a Lookup.
 func newLookupResponse(instance service.ExecContext, err error) lookupResponse {
 	a := lookupResponse{Instance: instance, Problem: []byte(i18n.FromError(err).Pack())}
+	a.HasPools = len(instance.Pools) > 0
 	a.Hostname, _ = os.Hostname() // Without it, a one-off command keeps the variable HOSTNAME of the service.
 	for _, v := range instance.Env {
 		a.Env = append(a.Env, []byte(v))
