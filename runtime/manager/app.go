@@ -65,6 +65,7 @@ type app struct {
 	statuses        []Status
 	statusesVersion uint64
 	instances       []*model.Instance // cache; nil when out of date
+	index           slotIndex
 }
 
 // node is the state of one instance.
@@ -209,7 +210,7 @@ func newApp(name string, source *model.Application) *app {
 }
 
 // clone returns a copy of the application with its own nodes, hosts, queues, maps, automation and rollout. The graph
-// and the values that the nodes refer to stay shared. The copy has neither versions nor unansweredByHost.
+// and the values that the nodes refer to stay shared. The copy has no versions, index or unansweredByHost.
 func (a *app) clone() *app {
 	c := *a
 	c.nodes = slices.Clone(a.nodes)
@@ -223,6 +224,7 @@ func (a *app) clone() *app {
 	c.automation = a.automation.Clone()
 	c.rollout = a.rollout.Clone()
 	c.versions = nil
+	c.index = slotIndex{}
 
 	c.hosts = slices.Clone(a.hosts)
 	c.unansweredByHost = nil
@@ -264,6 +266,7 @@ func (a *app) rootOf(i int32) int32 {
 // addSubtree adds a validated tree of declarations below a parent. It returns the new instances, parents first.
 func (a *app) addSubtree(parent int32, decl *model.Instance, now time.Time) []int32 {
 	a.instances = nil
+	a.index = slotIndex{}
 
 	var added []int32
 	top := a.addNodes(&added, parent, decl, now)
@@ -327,6 +330,7 @@ func (a *app) allocateSlot() int32 {
 func (a *app) removeSubtree(i int32) {
 	a.markDatabasesLost(a.nodes[i].path, true)
 	a.instances = nil
+	a.index = slotIndex{}
 
 	without := func(list []int32) []int32 {
 		return slices.DeleteFunc(slices.Clone(list), func(c int32) bool { return c == i })

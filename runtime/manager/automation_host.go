@@ -3,6 +3,7 @@ package manager
 import (
 	"iter"
 	"maps"
+	"slices"
 
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/runtime/barrier"
@@ -168,13 +169,7 @@ func (t instanceTree) Is(i int32, fact automation.Fact) bool {
 }
 
 func (t instanceTree) All(component string) iter.Seq[int32] {
-	return func(yield func(int32) bool) {
-		for i := range t.a.nodes {
-			if n := &t.a.nodes[i]; n.inUse && n.decl.Component == component && !yield(int32(i)) {
-				return
-			}
-		}
-	}
+	return slices.Values(t.a.slotsOfComponent(component))
 }
 
 // Started yields the started instances of a component with their slots, or the started instances of all components if
@@ -212,8 +207,20 @@ func (t instanceTree) Machines() iter.Seq2[int32, lifecycle.State] {
 	}
 }
 
+func (t instanceTree) UnhealthyMachines() (machines []int32) {
+	for _, i := range t.a.unhealthySlots() {
+		if t.a.nodes[i].isMachine {
+			machines = append(machines, i)
+		}
+	}
+
+	return machines
+}
+
+func (t instanceTree) Unhealthy() iter.Seq[int32] { return t.a.unhealthyBreadthFirst() }
+
 func (t instanceTree) Troubled() bool {
-	for i := range t.a.nodes {
+	for _, i := range t.a.unhealthySlots() {
 		if n := &t.a.nodes[i]; n.state == lifecycle.Problem || n.state == lifecycle.Unresolved || n.failure != nil {
 			return true
 		}

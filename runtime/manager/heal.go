@@ -70,6 +70,7 @@ func (m *Manager) handleDeath(a *app, hostIdx int32) {
 
 	if heals && h.node >= 0 {
 		a.nodes[h.node].failure = m.newFailure(lifecycle.StartMachine, containerRemoved)
+		a.noteHealth(h.node)
 		m.scheduleHealing(a, hostIdx)
 	}
 }

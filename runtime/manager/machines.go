@@ -114,6 +114,7 @@ func (m *Manager) setMachineState(a *app, i int32, to lifecycle.State, cause i18
 	n.state = to
 	n.since = m.now
 	n.failure = f
+	a.noteHealth(i)
 	m.markChanged(a)
 
 	if from == lifecycle.Problem || to == lifecycle.Problem {
@@ -211,6 +212,7 @@ func (m *Manager) handleMachineDelayed(a *app, hostIdx int32, errText i18n.Text)
 
 	m.corrID = h.corrID
 	n.failure = m.newFailure(operation, errText)
+	a.noteHealth(h.node)
 	m.markChanged(a)
 	m.emit(Changed{
 		App:     a.name,
@@ -426,6 +428,7 @@ func (m *Manager) markNotDeployed(a *app, list []int32, cause undeployCause) {
 		from := n.state
 		n.state = lifecycle.NotDeployed
 		n.since = m.now
+		a.noteHealth(i)
 		m.emit(Changed{
 			App:         a.name,
 			Path:        n.path,

@@ -39,7 +39,12 @@ func newTester(t testing.TB, app *model.Application) *tester {
 	return d
 }
 
-func (d *tester) step(ev fsm.Event) { d.last = d.m.Step(d.now, ev) }
+func (d *tester) step(ev fsm.Event) {
+	d.last = d.m.Step(d.now, ev)
+	if err := d.m.CheckIndexes(); err != nil {
+		panic(fmt.Errorf("after %T: %w", ev, err))
+	}
+}
 
 func (d *tester) do(op manager.Op) []error {
 	d.step(manager.Do{ID: "do", App: "app", Op: op})

@@ -315,6 +315,7 @@ func (m *Manager) handleInstanceChanged(a *app, root int32, report *message.Inst
 	n.state = report.Status
 	n.imports = report.Imports
 	n.failure = n.failureAfter(report)
+	a.noteHealth(i)
 	a.recordRestartNeed(i, report.NeedsRestart)
 
 	if from != report.Status || report.Why.Kind == message.WhyRestarting {

@@ -57,6 +57,14 @@ func (f fleet) Machines() iter.Seq2[int32, lifecycle.State] {
 	}
 }
 
+func (f fleet) UnhealthyMachines() []int32 {
+	return slices.DeleteFunc(f.Roots(), func(i int32) bool {
+		return f[i].State == lifecycle.DeployedStarted && f[i].Failure == nil
+	})
+}
+
+func (f fleet) Unhealthy() iter.Seq[int32] { return slices.Values(f.UnhealthyMachines()) }
+
 func (f fleet) At(i int32) Instance             { return f[i] }
 func (f fleet) All(string) iter.Seq[int32]      { return slices.Values(f.Roots()) }
 func (fleet) Below(i int32) []int32             { return []int32{i} }

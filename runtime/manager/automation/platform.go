@@ -149,18 +149,14 @@ func (x *Engine) rulesForProblem(rules []reaction.Rule, path string) (reacting [
 // NextDeath returns the next time at which a machine will have been dead for as long as a rule waits, or the zero time
 // if there is no such time.
 func (x *Engine) NextDeath() (next time.Time) {
-	if !x.Has.Guards {
+	delays := x.parsedFiles().deadDelays
+	if !x.Has.Guards || len(delays) == 0 {
 		return next
 	}
 
-	for _, d := range x.parsedFiles().deadDelays {
-		for i, state := range x.Tree.Machines() {
-			mayHaveExited := state == lifecycle.NotDeployed && len(x.deadMachines) > 0
-			if state != lifecycle.Problem && !mayHaveExited {
-				continue
-			}
-
-			since := x.deadSince(i)
+	for _, i := range x.Tree.UnhealthyMachines() {
+		since := x.deadSince(i)
+		for _, d := range delays {
 			at := since.Add(d)
 			isUpcoming := !since.IsZero() && at.After(x.lastPlatformCheck)
 			isEarliest := next.IsZero() || at.Before(next)
@@ -181,12 +177,8 @@ func (x *Engine) repeatEvents() {
 
 	x.lastPlatformCheck = x.Now
 
-	for _, i := range x.subtree("") {
-		n := x.Tree.At(i)
-		isHealthy := n.State == lifecycle.DeployedStarted && n.Failure == nil
-		if n.Path != "" && !isHealthy {
-			x.raiseProblems(i)
-		}
+	for i := range x.Tree.Unhealthy() {
+		x.raiseProblems(i)
 	}
 }
 

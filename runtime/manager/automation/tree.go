@@ -27,6 +27,10 @@ type Tree interface {
 	// numbers.
 	Started(component string) iter.Seq2[int32, Started]
 	Machines() iter.Seq2[int32, lifecycle.State]
+	// Unhealthy yields, breadth first, the instances that are not started or have a failure when their turn comes.
+	Unhealthy() iter.Seq[int32]
+	// UnhealthyMachines returns the machines that are not started or have a failure, in no particular order.
+	UnhealthyMachines() []int32
 	// Count counts the instances of a component in some subtrees, without those that are being removed.
 	Count(component string, tops ...int32) int
 	// Troubled reports whether any instance has a problem, a failure or a missing import.
