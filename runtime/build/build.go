@@ -187,7 +187,7 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 	lock.EnvFiles = p.envFiles
 	p.noteHiddenSource(ctx)
 	p.noteDeletions()
-	p.noteDevelopment()
+	lock.Development = p.noteDevelopment()
 	p.noteUnrenewed()
 
 	if q.Environment != "" {

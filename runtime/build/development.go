@@ -60,14 +60,17 @@ func (c *component) addDevelopmentToRoute(r *route.Route) {
 	}
 }
 
-// noteDevelopment adds a note for each component that does not run its production build.
-func (p *project) noteDevelopment() {
+// noteDevelopment adds a note for each component that does not run its production build, and returns their names.
+func (p *project) noteDevelopment() (names []string) {
 	for _, c := range p.sortedComponents() {
 		if c.spec != p.Template.Images[c.name] && !c.isJob() {
 			note := i18n.Textf("%s runs in development mode; releases keep the production build", c.name)
 			p.notes = append(p.notes, note.String())
+			names = append(names, c.name)
 		}
 	}
+
+	return names
 }
 
 // needsKit reports whether a development image would have to be built from a kit, without network. A kit has only the

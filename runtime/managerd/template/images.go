@@ -41,6 +41,8 @@ type Lock struct {
 	EnvFiles map[string]EnvFile `json:"envFiles,omitempty"`
 	// Rebuilt is the time of the last deploy --rebuild. No image has base images or packages from before that time.
 	Rebuilt time.Time `json:"rebuilt,omitzero"`
+	// Development lists the components that do not run their production build.
+	Development []string `json:"development,omitempty"`
 }
 
 // EnvFile is what a build has found out about a file with a developer's environment variables.
