@@ -267,7 +267,7 @@ func (cc *capacityController) askForLoad() {
 	})
 }
 
-// confirmAndTest starts a load test. It asks first if the requests write, or if a development server may run.
+// confirmAndTest starts a load test. It asks first if the requests write, or if the lab is in development mode.
 func (cc *capacityController) confirmAndTest(load loadrun.Description) {
 	project, err := openProject(cc.ws.Dir(), cc.snap, "")
 	if err != nil {
@@ -275,28 +275,33 @@ func (cc *capacityController) confirmAndTest(load loadrun.Description) {
 		return
 	}
 
-	warnings := slices.DeleteFunc([]i18n.Text{load.WriteWarning(), project.DevelopmentWarning()},
-		func(warning i18n.Text) bool { return warning == "" })
+	test := loadrun.Test{Load: load}
+	if test.Development, err = loadrun.InDevelopment(project.Dir, project.Subject.Services); err != nil {
+		cc.message = errorStatus(err)
+		return
+	}
+
+	warnings := test.Warnings()
 	if len(warnings) == 0 {
-		cc.test(project, load)
+		cc.test(project, test)
 		return
 	}
 
 	cc.dispatch(pane.Confirm{Title: "Run the load test?", Lines: warnings, Then: func() []pane.Intent {
-		cc.test(project, load)
+		cc.test(project, test)
 		return nil
 	}})
 }
 
 // test runs a load test as a job, saves its measurement, and shows the result.
-func (cc *capacityController) test(project stored.Project, load loadrun.Description) {
+func (cc *capacityController) test(project stored.Project, test loadrun.Test) {
 	if off := cc.whyCannotTest(); off != "" { // the lab may have changed while the user was asked
 		cc.message = pane.ShowStatus{Text: off}
 		return
 	}
 
 	ws, rate := cc.ws, cc.rate
-	test := loadrun.Test{Lab: cc.runs.lab.(live.LoadTarget), Load: load}
+	test.Lab = cc.runs.lab.(live.LoadTarget)
 
 	var result *loadrun.Result
 	work := func(ctx context.Context, progress func(i18n.Text)) (err error) {

@@ -88,7 +88,7 @@ var capacityCases = []capacityCase{
 		[]sizing{{1, 0.3, 0.5, 0}, {3, 0.3, 0.5, 0}, {3, 0.3, 0.1, 0}},
 	},
 	{
-		// A lock is invisible from outside, so this prediction is expected to be wrong.
+		// More replicas do not help here, although requests wait for a worker as in the previous case.
 		"lock", flaskFiles(fmt.Sprintf(queryingApp, "SELECT pg_advisory_xact_lock(1); SELECT pg_sleep(0.03)")), nil,
 		[]sizing{{1, 0.3, 0.5, 0}, {3, 0.3, 0.5, 0}},
 	},
@@ -139,6 +139,8 @@ func (p *project) measureCapacity(arguments ...string) *capacity.Measurement {
 
 // BenchmarkCapacity measures one design of each application, predicts the others, and then measures those too. It
 // reports the largest error of a rate, and the number of wrong bottlenecks. Run it with -benchtime 1x and -v.
+//
+// The log also has the error that would remain if the computer had been equally fast in both tests.
 func BenchmarkCapacity(b *testing.B) {
 	for _, c := range capacityCases {
 		b.Run(c.name, func(b *testing.B) {
@@ -150,13 +152,13 @@ func BenchmarkCapacity(b *testing.B) {
 				m := p.measureCapacity(c.requests...)
 
 				average, _ := os.ReadFile("/proc/loadavg") // it is only a remark
-				b.Logf("%+v: measured %.1f/s, %+v; busy host %t, load average %.5s; costs %+v",
-					s, m.Rate, m.Bottleneck, m.BusyHost, average, m.Services)
+				b.Logf("%+v: measured %.1f/s, %+v; speed %+v, busy host %t, load average %.5s; costs %+v",
+					s, m.Rate, m.Bottleneck, m.Speed, m.BusyHost, average, m.Services)
 
 				return m
 			}
 
-			measure(c.sizings[0])
+			first := measure(c.sizings[0])
 
 			var predictions []capacity.Prediction
 			for _, s := range c.sizings[1:] {
@@ -168,7 +170,14 @@ func BenchmarkCapacity(b *testing.B) {
 			for k, predicted := range predictions {
 				m := measure(c.sizings[k+1])
 				deviation := 100 * (*predicted.Highest - m.Rate) / m.Rate
-				b.Logf("predicted %.1f/s (%+.0f %%), %+v", *predicted.Highest, deviation, *predicted.Bottleneck)
+
+				atSameSpeed := *predicted.Highest
+				if predicted.Bottleneck.Cores > 0 { // the other limits are no CPU time
+					atSameSpeed *= m.Speed.Mean / first.Speed.Mean
+				}
+
+				b.Logf("predicted %.1f/s (%+.0f %%, at the same speed %+.0f %%), %+v",
+					*predicted.Highest, deviation, 100*(atSameSpeed-m.Rate)/m.Rate, *predicted.Bottleneck)
 
 				worst = max(worst, deviation, -deviation)
 				if m.Bottleneck == nil || *m.Bottleneck != *predicted.Bottleneck {

@@ -29,6 +29,8 @@ type Machine struct {
 	Cores float64 // 0 if the files do not say
 	// Limited means that Cores is the CPU limit of a container, and not the size of a virtual machine.
 	Limited bool
+	// Host is the name of the computer that the machine shares with some others. It is "" if SharedHost is set.
+	Host string
 }
 
 // Service is a program that runs all the time.
@@ -42,6 +44,10 @@ type Service struct {
 	Background bool
 	// Parallel means that the program is known to use all cores that it gets.
 	Parallel bool
+	// Balanceable means that the service is Unshared, but that a load balancer could divide its work among replicas.
+	Balanceable bool
+	// OneAddress means that its callers reach it through a load balancer on their own machines.
+	OneAddress bool
 	// External means that the service runs outside of the application.
 	External bool
 	// Fingerprint identifies the code and the settings of the service. DesignOf leaves it empty; see package stored.
@@ -68,6 +74,7 @@ func DesignOf(files fs.FS, r *load.Result, s *weak.Subject) (*Design, error) {
 	calls := callsOf(s.Services)
 	requested := requestedServices(s.Services, calls)
 	roles := s.Services.Roles(s.App)
+	balancers := balancersOf(s.Services, roles, weak.Balancers(files, r))
 
 	for k, service := range s.Services.Services {
 		if service.Job || service.Tool || service.Host != "" { // an application uses the CPU of its server
@@ -75,14 +82,18 @@ func DesignOf(files fs.FS, r *load.Result, s *weak.Subject) (*Design, error) {
 		}
 
 		isWorker := roles[k] == services.RoleWorker && !requested[service.Name]
+		sharing := sharingOf(s.App, s.Services, service, isWorker || isBackend(s.Services, service, balancers))
+
 		d.Services = append(d.Services, Service{
-			Name:       service.Name,
-			Replicas:   service.Copies,
-			Sharing:    sharingOf(s.App, s.Services, service, isWorker),
-			Calls:      reachable(calls, service.Name),
-			Background: isWorker,
-			Parallel:   service.Kind == services.SQL || roles[k] == services.RoleBalancer,
-			External:   service.External,
+			Name:        service.Name,
+			Replicas:    service.Copies,
+			Sharing:     sharing,
+			Calls:       reachable(calls, service.Name),
+			Background:  isWorker,
+			Parallel:    service.Kind == services.SQL || roles[k] == services.RoleBalancer,
+			Balanceable: sharing == Unshared && !balancers[service.Name] && !s.HasData(&service),
+			OneAddress:  hasOneAddress(s.App, s.Services, service),
+			External:    service.External,
 		})
 	}
 
@@ -141,12 +152,31 @@ func requestedServices(m *services.Map, calls map[string][]string) map[string]bo
 	return requested
 }
 
-// sharingOf returns how the replicas of a service divide its work, also if it has only one so far.
-func sharingOf(app *model.Application, m *services.Map, s services.Service, isWorker bool) Sharing {
+// balancersOf returns the services that are load balancers: by their role, or because their component is one of those
+// whose templates make them one.
+func balancersOf(m *services.Map, roles []services.Role, components []string) map[string]bool {
+	balancers := map[string]bool{}
+	for k, s := range m.Services {
+		balancers[s.Name] = roles[k] == services.RoleBalancer || slices.Contains(components, s.Component)
+	}
+
+	return balancers
+}
+
+// isBackend reports whether one of the balancers sends requests to all replicas of a service.
+func isBackend(m *services.Map, s services.Service, balancers map[string]bool) bool {
+	return slices.ContainsFunc(m.Dependencies, func(d services.Dependency) bool {
+		return d.To == s.Name && d.From != s.Name && balancers[d.From] && d.Spread != services.ToFirst
+	})
+}
+
+// sharingOf returns how the replicas of a service divide its work, also if it has only one so far. isFed means that a
+// queue or a load balancer gives them their work.
+func sharingOf(app *model.Application, m *services.Map, s services.Service, isFed bool) Sharing {
 	switch {
 	case s.Cluster != nil, exportsVariable(app, s, model.PrimaryCheck):
 		return Standby
-	case isWorker, m.BalancersOf(s.Name) != nil, hasOneAddress(app, m, s):
+	case isFed, hasOneAddress(app, m, s):
 		return Shared
 	case s.Kind != "":
 		return Standby

@@ -108,6 +108,35 @@ func TestCallerMustImportTheOneAddress(t *testing.T) {
 	}
 }
 
+func TestHandWrittenBalancerSharesCalls(t *testing.T) {
+	graph := strings.Replace(fmt.Sprintf(shopGraph, ""), "http-backend.* (optional)", "Web.*", 1)
+	graph = strings.Replace(graph, "facets: http-backend;", "exports: ip, port = 8000;", 1)
+
+	for template, want := range map[string]Sharing{"upstream web {\n}\n": Shared, "root /srv\n": Unshared} {
+		d := shopDesign(t, "", map[string]string{"graph/main.graph": graph, "graph/Balancer/templates/site.conf.tpl": template})
+		if got := d.Services[1]; got.Name != "web" || got.Sharing != want {
+			t.Errorf("with %q, %s is %s", template, got.Name, got.Sharing)
+		}
+	}
+}
+
+func TestOnlyServicesWithoutDataCanGetABalancer(t *testing.T) {
+	withData := strings.Replace(shopInstances, "name: api;", "name: api; data.machine.volumes: data:/srv;", 1)
+
+	for instances, want := range map[string][]string{shopInstances: {"api"}, withData: nil} {
+		var got []string
+		for _, s := range shopDesign(t, "", map[string]string{"instances/main.instances": instances}).Services {
+			if s.Balanceable {
+				got = append(got, s.Name)
+			}
+		}
+
+		if !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestMembersOfAClusterDoNotShareTheWork(t *testing.T) {
 	for _, recipe := range []string{"replication = synchronous", "quorum = majority"} {
 		d := shopDesign(t, "", map[string]string{"graph/Web/recipe.properties": "run = web\n" + recipe})
@@ -145,6 +174,13 @@ func TestDesignHasTheCPUOfEachMachine(t *testing.T) {
 		"cluster":   {"prod", on("handler = kubernetes\nengine.cpus = 2"), limited(2), limited(2), false},
 		"cloud":     {"prod", on("handler = iaas-ec2\nec2.instance.type = m6i.xlarge"), Machine{Cores: 4}, Machine{Cores: 4}, false},
 		"SSH hosts": {"prod", on("handler = embedded\nembedded.ip = me@host"), Machine{}, Machine{}, false},
+		"one SSH host with several ports": {
+			"prod",
+			on("handler = embedded\nembedded.ip = big:1, big:2, big:3, big:4, big:5, big:6, big:7"),
+			Machine{Host: "big"},
+			Machine{Host: "big"},
+			false,
+		},
 	} {
 		d := shopDesign(t, c.environment, c.files)
 		if web, api := d.Machines["/web1"], d.Machines["/api2"]; web != c.web || api != c.api || d.SharedHost != c.sharedHost {

@@ -56,7 +56,41 @@ func (d *Design) readMachines(files fs.FS, r *load.Result, s *weak.Subject) erro
 		}
 	}
 
+	if s.Environment != "" && !s.OneServer {
+		d.findHosts(s)
+	}
+
 	return nil
+}
+
+// findHosts gives the machines that share a computer its name. It places them as the weak points do.
+func (d *Design) findHosts(s *weak.Subject) {
+	losses := s.Losses()
+	d.SharedHost = d.SharedHost && slices.ContainsFunc(losses, func(l weak.Loss) bool { return l.Kind == weak.Server })
+
+	for _, l := range losses {
+		if l.Kind != weak.Host {
+			continue
+		}
+
+		for _, path := range l.Machines {
+			machine := d.Machines[path]
+			machine.Host = l.Name
+			d.Machines[path] = machine
+		}
+	}
+}
+
+// hostNames returns the names of the computers that some machines share, sorted.
+func (d *Design) hostNames() []string {
+	names := map[string]bool{}
+	for _, machine := range d.Machines {
+		if machine.Host != "" {
+			names[machine.Host] = true
+		}
+	}
+
+	return slices.Sorted(maps.Keys(names))
 }
 
 // readTargets returns the targets of the subject's environment, in the form that target.For reads.

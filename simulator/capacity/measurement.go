@@ -18,8 +18,8 @@ const FormatVersion = 1
 
 // Measurement is the result of a load test.
 type Measurement struct {
-	Version int       `json:"version"`
-	Date    time.Time `json:"date"`
+	Version     int       `json:"version"`
+	Date        time.Time `json:"date"`
 	// Requests describes the load, without queries, headers and bodies, because those may hold secrets.
 	Requests []string `json:"requests"`
 	Rate     float64  `json:"rate"` // the successful requests per second
@@ -30,8 +30,21 @@ type Measurement struct {
 	// HostCores is the number of cores that the lab could use.
 	HostCores float64 `json:"hostCores"`
 	// BusyHost means that other programs kept the lab's host busy, so the rate may be too low.
-	BusyHost bool            `json:"busyHost,omitempty"`
-	Services map[string]Cost `json:"services"` // by name
+	BusyHost bool `json:"busyHost,omitempty"`
+	// Speed is the speed of the computer during the test. It is zero if the system does not tell.
+	Speed Speed `json:"speed,omitzero"`
+	// Development lists the services that ran in development mode.
+	Development []string        `json:"development,omitempty"`
+	Services    map[string]Cost `json:"services"` // by name
+}
+
+// Speed is the speed of a core. It depends on the clock rate, and on the programs and virtual machines that share the
+// core and its caches. The CPU time of a request changes with it.
+type Speed struct {
+	// Mean is how often a fixed computation fits into a second of CPU time.
+	Mean float64 `json:"mean"`
+	// Spread is the difference between the fast and the slow seconds of a test, as a share of Mean.
+	Spread float64 `json:"spread"`
 }
 
 // Cost is what a service needs for the requests of a load test.
@@ -47,6 +60,10 @@ type Cost struct {
 	Cores float64 `json:"cores"`
 	// Ceiling is the rate at which one replica made requests wait although it had CPU left. It is 0 if that did not happen.
 	Ceiling float64 `json:"ceiling,omitempty"`
+	// Shared means that the replicas shared the calls without a load balancer, for example through their host name.
+	Shared bool `json:"shared,omitempty"`
+	// OneAddress is that of the Service in the test.
+	OneAddress bool `json:"oneAddress,omitempty"`
 	// Behind means that a background service did not keep up, so that its real cost is higher.
 	Behind bool `json:"behind,omitempty"`
 }
@@ -56,6 +73,7 @@ type Bottleneck struct {
 	Service string  `json:"service,omitempty"` // "" for the causes Host and Unexplained
 	Cause   Cause   `json:"cause"`
 	Cores   float64 `json:"cores,omitempty"` // the size of the resource, if it is CPU
+	Host    string  `json:"host,omitempty"`  // for the cause Host, its name, unless all machines run on it
 }
 
 // Cause is the kind of a bottleneck.
@@ -65,8 +83,11 @@ type Cause string
 const (
 	CPULimit    Cause = "cpu-limit"    // the CPU limit of a container
 	MachineSize Cause = "machine-size" // the cores of a virtual machine
-	Host        Cause = "host"         // the cores of the host that all machines share
+	Host        Cause = "host"         // the cores of the host that machines share
 	Workers     Cause = "workers"      // requests wait for a worker or a thread, although CPU is left
+	// Contention means that the workers of a service wait for each other, in the service or in one that it calls. A lock
+	// or a connection pool does that, so more workers or replicas may not help.
+	Contention Cause = "contention"
 	// SeenCores stands for the cores that a program was seen to use, at least one. It may be able to use more.
 	SeenCores Cause = "seen-cores"
 	// UnknownSize stands for the one core that is assumed for a machine whose size is not in the files.
@@ -101,6 +122,10 @@ func (m *Measurement) check() error {
 
 	if m.Version < 1 || m.Rate == 0 || isImplausible(m.Rate) || isImplausible(m.HostCores) {
 		return i18n.Errorf("its version, its rate or its number of cores is invalid")
+	}
+
+	if isImplausible(m.Speed.Mean) || isImplausible(m.Speed.Spread) {
+		return i18n.Errorf("a figure of %s is out of range", "speed")
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(m.Services)) {

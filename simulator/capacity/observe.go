@@ -2,6 +2,7 @@ package capacity
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 
@@ -16,6 +17,10 @@ type Observation struct {
 	Idle, Loaded Readings
 	HostCores    float64 // 0 if it is not known
 	HostUsed     float64 // the cores that all programs of the host used under load
+	// Clients is the number of requests that were always in progress, or 0 for a fixed rate.
+	Clients int
+	// SoloRate is the rate of a single client, or 0 if it was not measured. See NeedsSoloRate.
+	SoloRate float64
 }
 
 // Readings are the readings of machines and of the processes of instances, by path.
@@ -38,6 +43,8 @@ const (
 	busyHost = 0.9
 	// standingQueue is the mean number of waiting requests from which a service counts as saturated.
 	standingQueue = 0.5
+	// evenShare is the share of the work of the busiest replica that each other one must do to count as sharing it.
+	evenShare = 0.7
 )
 
 // Derive returns the cost of each service of a design, and the bottleneck, from an observation of its lab. Services
@@ -54,6 +61,7 @@ func Derive(d *Design, o Observation) *Measurement {
 		}
 
 		cost := costOf(s, idle, loaded, o.Rate)
+		cost.OneAddress = s.OneAddress
 		cost.Behind = s.Background && isBehind(s, cost, o)
 		m.Services[s.Name] = cost
 		used += sum(loaded)
@@ -64,7 +72,8 @@ func Derive(d *Design, o Observation) *Measurement {
 	m.BusyHost = hostIsBusy && !labFillsHost
 
 	limited := d.mostLimited(o.Loaded)
-	starved := cmp.Or(d.deepestQueue(o.Loaded, m), d.boundToOneCore(m))
+	oneCore := d.boundToOneCore(m)
+	starved := cmp.Or(d.deepestQueue(o.Loaded, m), oneCore)
 
 	switch {
 	case limited != nil:
@@ -77,14 +86,44 @@ func Derive(d *Design, o Observation) *Measurement {
 		m.Bottleneck = &Bottleneck{Cause: Host, Cores: o.HostCores}
 	case starved != nil:
 		cost := m.Services[starved.Name]
-		cost.Ceiling = round(o.Rate / float64(serving(*starved, len(starved.Replicas))))
+		cost.Ceiling = round(o.Rate / float64(serving(*starved, cost, len(starved.Replicas))))
 		m.Services[starved.Name] = cost
 		m.Bottleneck = &Bottleneck{Service: starved.Name, Cause: Workers}
+
+		if oneCore == nil && o.workersWait() { // threads that share one core wait too, but only within their replica
+			m.Bottleneck.Cause = Contention
+		}
 	default:
 		m.Bottleneck = &Bottleneck{Cause: Unexplained}
 	}
 
 	return m
+}
+
+// NeedsSoloRate reports whether the rate of a single client could change the bottleneck that Derive finds.
+func NeedsSoloRate(d *Design, o Observation) bool {
+	b := Derive(d, o).Bottleneck
+	return o.Clients > 0 && b != nil && b.Cause == Workers
+}
+
+// workersWait reports whether the requests that have a worker take clearly longer than a request alone does.
+//
+// By Little's law, Rate/SoloRate requests would be in progress if each took as long as it does alone. All other
+// requests wait: either unread in a socket, or after a worker has taken them.
+func (o Observation) workersWait() bool {
+	const leastWaiting, leastSlowdown = 0.75, 1.5
+
+	if o.SoloRate == 0 {
+		return false
+	}
+
+	taken := float64(o.Clients)
+	for _, path := range slices.Sorted(maps.Keys(o.Loaded)) {
+		taken -= o.Loaded[path].Queued
+	}
+
+	working := o.Rate / o.SoloRate
+	return taken-working >= leastWaiting && taken >= leastSlowdown*working
 }
 
 // coresOf returns the cores that each replica of a service uses. It returns false if a reading is missing.
@@ -163,12 +202,14 @@ func costOf(s Service, idle, loaded []float64, rate float64) Cost {
 		milliseconds[k] = 1000 * max(loaded[k]-idle[k], 0) / rate
 	}
 
-	if s.Sharing == Shared || replicas == 1 {
+	busiest := slices.Max(milliseconds)
+	cost.Shared = s.Balanceable && replicas > 1 && busiest > 0 && slices.Min(milliseconds) >= evenShare*busiest
+
+	if s.Sharing == Shared || cost.Shared || replicas == 1 {
 		cost.CPU = round(sum(milliseconds))
 		return cost
 	}
 
-	busiest := slices.Max(milliseconds)
 	cost.CPU = round(busiest)
 	cost.StandbyCPU = round((sum(milliseconds) - busiest) / (replicas - 1))
 
@@ -246,9 +287,18 @@ func (d *Design) boundToOneCore(m *Measurement) *Service {
 	return nil
 }
 
+// sharingWith returns how the replicas of a service divide its work, given what a load test has seen.
+func (s Service) sharingWith(cost Cost) Sharing {
+	if s.Balanceable && cost.Shared {
+		return Shared
+	}
+
+	return s.Sharing
+}
+
 // serving returns how many of some running replicas of a service get calls.
-func serving(s Service, running int) int {
-	if s.Sharing == Shared {
+func serving(s Service, cost Cost, running int) int {
+	if s.sharingWith(cost) == Shared {
 		return running
 	}
 

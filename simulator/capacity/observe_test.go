@@ -51,7 +51,7 @@ func TestBottleneckOfAnObservation(t *testing.T) {
 		want     Bottleneck
 	}{
 		"a limit behind a queue": {
-			Reading{Cores: 0.1, Limit: 0.2, Queued: 7}, Reading{Cores: 0.19, Limit: 0.2}, 1, Bottleneck{"api", CPULimit, 0.2},
+			Reading{Cores: 0.1, Limit: 0.2, Queued: 7}, Reading{Cores: 0.19, Limit: 0.2}, 1, Bottleneck{Service: "api", Cause: CPULimit, Cores: 0.2},
 		},
 		"the caller has few workers": {
 			Reading{Cores: 0.1, Queued: 7}, Reading{Cores: 0.1, Queued: 0.1}, 1, Bottleneck{Service: "web", Cause: Workers},
@@ -119,4 +119,58 @@ func TestWorkerThatFallsBehindIsUnknown(t *testing.T) {
 	}
 
 	expectLine(t, p.Notes(), "Unknown, because the work piled up: worker. Run roboconf load-test with a lower --rate.")
+}
+
+func TestWorkersThatWaitForEachOtherAreToldFromTooFew(t *testing.T) {
+	for name, c := range map[string]struct {
+		web, api Reading
+		soloRate float64
+		want     Cause
+	}{
+		"two workers serve twice the rate of one": {Reading{Cores: 0.1, Queued: 6}, Reading{}, 50, Workers},
+		"two workers serve the rate of one":       {Reading{Cores: 0.1, Queued: 6}, Reading{}, 100, Contention},
+		"one worker":                              {Reading{Cores: 0.1, Queued: 6.8}, Reading{}, 100, Workers},
+		"the second request waits at the callee":  {Reading{Cores: 0.1, Queued: 6}, Reading{Queued: 1}, 100, Workers},
+		"threads share one core":                  {Reading{Cores: 1, Queued: 4}, Reading{}, 100, Workers},
+		"no single client was measured":           {Reading{Cores: 0.1, Queued: 6}, Reading{}, 0, Workers},
+	} {
+		o := observe(Readings{"/web1": c.web, "/api1": c.api})
+		o.Clients = 8
+		o.SoloRate = c.soloRate
+
+		if got := Derive(chain(tier{"web", 1, Shared, 0}, tier{"api", 1, Shared, 0}), o).Bottleneck; got.Cause != c.want {
+			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+}
+
+func TestReplicasWithoutABalancerCountIfTheyWereSeenToShareTheCalls(t *testing.T) {
+	const note = "Only one replica of api is counted, because no load balancer shares its calls. " +
+		"If its callers spread them by themselves, a load test with these replicas shows that."
+
+	predictFour := func(first, second float64) *Prediction {
+		o := observe(Readings{"/api1": {Cores: first}, "/api2": {Cores: second}})
+		o.Saturated = false
+
+		return Predict(chain(tier{"api", 4, Unshared, 0.21}), Derive(chain(tier{"api", 2, Unshared, 0.21}), o), Options{})
+	}
+
+	atLimit := Bottleneck{Service: "api", Cause: CPULimit, Cores: 0.21}
+	expectLimit(t, predictFour(0.065, 0.055), 800, atLimit)
+	expectLimit(t, predictFour(0.11, 0.01), 200, atLimit)
+	expectLine(t, predictFour(0.11, 0.01).Notes(), note)
+}
+
+func TestBalancerThatWasNotMeasuredIsNamed(t *testing.T) {
+	d := chain(tier{"api", 1, Shared, 0})
+	o := observe(Readings{"/api1": {Cores: 0.1}})
+	before := Derive(d, o)
+
+	d.Services[0].OneAddress = true
+	expectLine(t, Predict(d, before, Options{}).Notes(),
+		"The load balancer for api was not in the load test. It costs the callers a little more CPU.")
+
+	if Predict(d, Derive(d, o), Options{}).Services[0].NewBalancer {
+		t.Error("a balancer that was measured counts as new")
+	}
 }

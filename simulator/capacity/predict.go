@@ -2,6 +2,7 @@ package capacity
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -11,7 +12,7 @@ import (
 type Options struct {
 	// Rate is the number of requests per second that the design should serve. It may be 0.
 	Rate float64
-	// Cores is the size of the shared host, or else of each machine whose size is not in the files. It may be 0.
+	// Cores is the size of the shared host, or else of each host or machine whose size is not in the files. It may be 0.
 	Cores float64
 }
 
@@ -32,6 +33,8 @@ type Prediction struct {
 	// SharedHost means that all machines share a host, and HostCores is its size, or 0 if that is not known.
 	SharedHost bool    `json:"sharedHost,omitempty"`
 	HostCores  float64 `json:"hostCores,omitempty"`
+	// Hosts are the computers that only some of the machines share. HostCores is the size of each.
+	Hosts []string `json:"hosts,omitempty"`
 	// CoresNeeded is the number of cores that all measured services together use at Rate.
 	CoresNeeded float64             `json:"coresNeeded,omitempty"`
 	Services    []ServicePrediction `json:"services"`
@@ -44,6 +47,8 @@ type Source struct {
 	Rate           float64   `json:"rate"`
 	FailingClients int       `json:"failingClients,omitempty"`
 	BusyHost       bool      `json:"busyHost,omitempty"`
+	Speed          Speed     `json:"speed,omitzero"`
+	Development    []string  `json:"development,omitempty"`
 }
 
 // ServicePrediction is the part of a prediction that concerns one service.
@@ -53,12 +58,17 @@ type ServicePrediction struct {
 	Sharing   Sharing   `json:"sharing"`
 	Knowledge Knowledge `json:"knowledge"`
 	CPU       float64   `json:"cpuMs,omitempty"` // see Cost
-	// Highest is the rate at which the service reaches Limit. Both are nil if it is unknown, or if the load did not use it.
+	// Highest is the rate at which the service reaches Limit. Both are nil if the service or the size of its host is
+	// unknown, or if the load did not use it.
 	Highest *float64    `json:"highestRate,omitempty"`
 	Limit   *Bottleneck `json:"limit,omitempty"`
 	// Needed is the least number of replicas that serve the rate that was asked for. It is 0 without such a rate, and if
-	// no number of replicas is enough.
+	// no number of replicas is known to be enough.
 	Needed int `json:"replicasNeeded,omitempty"`
+	// NewBalancer means that its callers have got a load balancer since the load test, whose cost is not included.
+	NewBalancer bool `json:"newBalancer,omitempty"`
+	// NeedsBalancer means that Needed only holds once a load balancer is in front of the replicas.
+	NeedsBalancer bool `json:"needsBalancer,omitempty"`
 	// CoresNeeded is the number of cores that the serving replicas together use at that rate.
 	CoresNeeded float64 `json:"coresNeeded,omitempty"`
 	// AfterLoss is the highest rate of the application after the worst loss of one machine of this service.
@@ -87,14 +97,15 @@ func Predict(d *Design, m *Measurement, o Options) *Prediction {
 	if m == nil {
 		m = &Measurement{}
 	} else {
-		p.Measured = &Source{m.Date, m.Requests, m.Rate, m.FailingClients, m.BusyHost}
+		p.Measured = &Source{m.Date, m.Requests, m.Rate, m.FailingClients, m.BusyHost, m.Speed, m.Development}
 	}
 
 	n := newNetwork(d, m, o.Cores)
 	whole := n.solve("")
 	p.Highest, p.Bottleneck = whole.lowest.result()
 	p.HostCores = n.hostCores
-	p.Complete = p.Highest != nil && (!d.SharedHost || n.hostCores > 0)
+	p.Hosts = d.hostNames()
+	p.Complete = p.Highest != nil && !p.lacksHostSize()
 	p.Services = []ServicePrediction{}
 
 	if o.Rate > 0 {
@@ -128,6 +139,11 @@ func (p *Prediction) Service(name string) *ServicePrediction {
 	return nil
 }
 
+// lacksHostSize reports whether machines share a host of unknown size.
+func (p *Prediction) lacksHostSize() bool {
+	return (p.SharedHost || len(p.Hosts) > 0) && p.HostCores == 0
+}
+
 // predictService returns the prediction for a service that has a given limit, without its losses.
 func (n *network) predictService(s Service, own limit, rate float64) ServicePrediction {
 	sp := ServicePrediction{Name: s.Name, Replicas: len(s.Replicas), Sharing: s.Sharing, Knowledge: n.knowledgeOf(s)}
@@ -137,24 +153,37 @@ func (n *network) predictService(s Service, own limit, rate float64) ServicePred
 
 	cost := n.measurement.Services[s.Name]
 	sp.CPU = cost.CPU
+	sp.Sharing = s.sharingWith(cost)
+	sp.NewBalancer = s.OneAddress && !cost.OneAddress
 	sp.Highest, sp.Limit = own.result()
 	if rate == 0 {
 		return sp
 	}
 
-	active := float64(serving(s, len(s.Replicas)))
+	active := float64(serving(s, cost, len(s.Replicas)))
+	replicasHelp := (s.Sharing == Shared || s.Balanceable) && own.Cause != Host
+
 	switch {
-	case sp.Highest == nil:
+	case sp.isUnused():
 		sp.Needed = 1
-	case own.rate > 0 && s.Sharing == Shared && own.Cause != Host:
+	case sp.Highest == nil, own.Cause == Contention && rate > own.rate:
+	case own.Cause == Contention:
+		sp.Needed = min(int(math.Ceil(rate/cost.Ceiling)), len(s.Replicas))
+	case own.rate > 0 && replicasHelp:
 		const tolerance, maxReplicas = 1e-9, 1e9 // a rounding error must not ask for another replica
 		sp.Needed = int(min(max(math.Ceil(rate*active/own.rate-tolerance), 1), maxReplicas))
+		sp.NeedsBalancer = sp.Sharing == Unshared && sp.Needed > 1
 	case rate <= own.rate:
 		sp.Needed = 1
 	}
 
 	sp.CoresNeeded = round(cost.Idle*float64(max(sp.Needed, 1)) + rate*cost.CPU/1000)
 	return sp
+}
+
+// isUnused reports whether the service was measured, but did no work for the requests.
+func (s ServicePrediction) isUnused() bool {
+	return s.Knowledge.Known() && s.Highest == nil && s.CPU == 0
 }
 
 // worstLoss returns the lowest rate that remains when a machine of a service is lost. It adds its results to known.
@@ -238,6 +267,9 @@ func newNetwork(d *Design, m *Measurement, cores float64) *network {
 	switch {
 	case !d.SharedHost:
 		n.otherCores = cores
+		if len(d.hostNames()) > 0 {
+			n.hostCores = cores
+		}
 	case d.Environment == "":
 		n.hostCores = cmp.Or(cores, m.HostCores)
 	default:
@@ -287,10 +319,14 @@ func (n *network) solve(lost string) solution {
 
 	result := solution{services: map[string]limit{}}
 	machines := map[string]demand{}
+	hosts := map[string]demand{}
 	busiest := map[string]placement{}
 	for _, p := range placements {
 		result.total = result.total.plus(p.demand)
 		machines[p.machine] = machines[p.machine].plus(p.demand)
+		if host := n.design.Machines[p.machine].Host; host != "" || n.design.SharedHost {
+			hosts[host] = hosts[host].plus(p.demand)
+		}
 		if p.demand.perRequest > busiest[p.machine].demand.perRequest {
 			busiest[p.machine] = p
 		}
@@ -311,8 +347,10 @@ func (n *network) solve(lost string) solution {
 		result.lowest = lower(result.lowest, own)
 	}
 
-	// The host comes first, because it explains the limit of a single service that uses all of it.
-	result.lowest = lower(result.total.limitOn(Bottleneck{Cause: Host, Cores: n.hostCores}), result.lowest)
+	// A host comes first, because it explains the limit of a single service that uses all of it.
+	for _, name := range slices.Sorted(maps.Keys(hosts)) {
+		result.lowest = lower(hosts[name].limitOn(Bottleneck{Cause: Host, Cores: n.hostCores, Host: name}), result.lowest)
+	}
 
 	if b := n.measurement.Bottleneck; b != nil && b.Cause == Unexplained {
 		result.lowest = lower(result.lowest, limit{exists: true, rate: n.measurement.Rate, Bottleneck: *b})
@@ -343,7 +381,7 @@ func (n *network) place(lost string) (placements []placement, isDown bool) {
 		}
 
 		cost := n.measurement.Services[s.Name]
-		active := serving(*s, len(machines))
+		active := serving(*s, cost, len(machines))
 		for index, machine := range machines {
 			p := placement{service: s, machine: machine, demand: demand{cost.Idle, cost.StandbyCPU / 1000}}
 			if index < active {
@@ -364,8 +402,8 @@ func (n *network) resourceOf(path string) Bottleneck {
 	switch {
 	case machine.Limited:
 		return Bottleneck{Cause: CPULimit, Cores: machine.Cores}
-	case n.design.SharedHost:
-		return Bottleneck{Cause: Host, Cores: n.hostCores}
+	case n.design.SharedHost, machine.Host != "":
+		return Bottleneck{Cause: Host, Cores: n.hostCores, Host: machine.Host}
 	case machine.Cores > 0 || n.otherCores > 0:
 		return Bottleneck{Cause: MachineSize, Cores: cmp.Or(machine.Cores, n.otherCores)}
 	}
@@ -376,7 +414,15 @@ func (n *network) resourceOf(path string) Bottleneck {
 // programLimit returns the limit that the program of a replica has on a machine of any size.
 func (n *network) programLimit(p placement) limit {
 	cost := n.measurement.Services[p.service.Name]
+	measured := n.measurement.Bottleneck
+	contention := Bottleneck{Service: p.service.Name, Cause: Contention}
+
 	switch {
+	case p.serving > 0 && cost.Ceiling > 0 && measured != nil && *measured == contention:
+		// What the requests wait for may be shared by all replicas, so more of them are not counted. It may also belong
+		// to each one, so fewer of them are.
+		rate := min(cost.Ceiling*float64(p.serving), n.measurement.Rate)
+		return limit{exists: true, rate: rate, Bottleneck: contention}
 	case p.serving > 0 && cost.Ceiling > 0:
 		workers := Bottleneck{Service: p.service.Name, Cause: Workers}
 		return limit{exists: true, rate: cost.Ceiling * float64(p.serving), Bottleneck: workers}

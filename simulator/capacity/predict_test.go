@@ -23,7 +23,7 @@ type tier struct {
 func chain(tiers ...tier) *Design {
 	d := &Design{Application: "shop", SharedHost: true, Machines: map[string]Machine{}}
 	for k, t := range tiers {
-		s := Service{Name: t.name, Sharing: t.sharing}
+		s := Service{Name: t.name, Sharing: t.sharing, Balanceable: t.sharing == Unshared}
 		for _, callee := range tiers[k+1:] {
 			s.Calls = append(s.Calls, callee.name)
 		}
@@ -66,16 +66,16 @@ func expectLine(t *testing.T, lines []i18n.Text, want string) {
 
 func TestBottleneckMovesWhenReplicasAreAdded(t *testing.T) {
 	db := tier{"db", 1, Standby, 0.11}
-	expectLimit(t, Predict(chain(tier{"web", 1, Shared, 0.2}, db), measured(), Options{}), 20, Bottleneck{"web", CPULimit, 0.2})
-	expectLimit(t, Predict(chain(tier{"web", 2, Shared, 0.2}, db), measured(), Options{}), 40, Bottleneck{"web", CPULimit, 0.2})
-	expectLimit(t, Predict(chain(tier{"web", 3, Shared, 0.2}, db), measured(), Options{}), 50, Bottleneck{"db", CPULimit, 0.11})
+	expectLimit(t, Predict(chain(tier{"web", 1, Shared, 0.2}, db), measured(), Options{}), 20, Bottleneck{Service: "web", Cause: CPULimit, Cores: 0.2})
+	expectLimit(t, Predict(chain(tier{"web", 2, Shared, 0.2}, db), measured(), Options{}), 40, Bottleneck{Service: "web", Cause: CPULimit, Cores: 0.2})
+	expectLimit(t, Predict(chain(tier{"web", 3, Shared, 0.2}, db), measured(), Options{}), 50, Bottleneck{Service: "db", Cause: CPULimit, Cores: 0.11})
 }
 
 func TestReplicasOnlyHelpIfTheyShareTheCalls(t *testing.T) {
 	p := Predict(chain(tier{"web", 3, Unshared, 0.2}, tier{"db", 3, Standby, 0.11}), measured(), Options{Rate: 100})
 
-	expectLimit(t, p, 20, Bottleneck{"web", CPULimit, 0.2})
-	expectLine(t, p.Advice(), "web needs 1 core, or replicas behind a load balancer.")
+	expectLimit(t, p, 20, Bottleneck{Service: "web", Cause: CPULimit, Cores: 0.2})
+	expectLine(t, p.Advice(), "web needs 1 core, or 5 replicas behind a load balancer.")
 	expectLine(t, p.Advice(), "db needs 0.21 cores. More replicas do not help, because one of them does all the work.")
 
 	if web, db := p.Service("web"), p.Service("db"); web.Needed != 0 || db.Needed != 0 || *db.Highest != 50 {
@@ -115,14 +115,14 @@ func TestLossOfAWorkerStopsNoRequest(t *testing.T) {
 
 func TestProgramIsNotAssumedToUseMoreCoresThanSeen(t *testing.T) {
 	d := chain(tier{"web", 1, Shared, 4})
-	expectLimit(t, Predict(d, measured(), Options{}), 100, Bottleneck{"web", SeenCores, 1})
+	expectLimit(t, Predict(d, measured(), Options{}), 100, Bottleneck{Service: "web", Cause: SeenCores, Cores: 1})
 
 	m := measured()
 	m.Services["web"] = Cost{CPU: 10, Cores: 3}
-	expectLimit(t, Predict(d, m, Options{}), 300, Bottleneck{"web", SeenCores, 3})
+	expectLimit(t, Predict(d, m, Options{}), 300, Bottleneck{Service: "web", Cause: SeenCores, Cores: 3})
 
 	d.Services[0].Parallel = true
-	expectLimit(t, Predict(d, m, Options{}), 400, Bottleneck{"web", CPULimit, 4})
+	expectLimit(t, Predict(d, m, Options{}), 400, Bottleneck{Service: "web", Cause: CPULimit, Cores: 4})
 }
 
 func TestWorkersLimitEachReplica(t *testing.T) {
@@ -130,12 +130,14 @@ func TestWorkersLimitEachReplica(t *testing.T) {
 	m.Services["web"] = Cost{CPU: 10, Ceiling: 15}
 
 	expectLimit(t, Predict(chain(tier{"web", 2, Shared, 4}), m, Options{}), 30, Bottleneck{Service: "web", Cause: Workers})
-	expectLimit(t, Predict(chain(tier{"web", 2, Shared, 0.1}), m, Options{}), 20, Bottleneck{"web", CPULimit, 0.1})
+	expectLimit(t, Predict(chain(tier{"web", 2, Shared, 0.1}), m, Options{}), 20, Bottleneck{Service: "web", Cause: CPULimit, Cores: 0.1})
 }
 
 func TestServicesCompeteForASharedHost(t *testing.T) {
 	d := chain(tier{"web", 4, Shared, 0}, tier{"db", 1, Standby, 0})
 	expectLimit(t, Predict(d, measured(), Options{Cores: 1.21}), 100, Bottleneck{Cause: Host, Cores: 1.21})
+	expectLine(t, Predict(d, measured(), Options{Rate: 100, Cores: 1}).Advice(),
+		"The host needs 1.21 cores for all services together, but has 1 core.")
 
 	d.Environment = "prod"
 	p := Predict(d, measured(), Options{Rate: 100})
@@ -145,19 +147,86 @@ func TestServicesCompeteForASharedHost(t *testing.T) {
 	expectLine(t, p.Notes(), "The size of the host is unknown. Give its number of cores with --cores.")
 }
 
+func TestMachinesCompeteForTheHostThatTheyShare(t *testing.T) {
+	d := chain(tier{"web", 4, Shared, 0}, tier{"db", 1, Standby, 0})
+	d.Environment, d.SharedHost = "prod", false
+	for _, path := range []string{"/web1", "/web2", "/web3"} {
+		d.Machines[path] = Machine{Host: "big"}
+	}
+
+	// Three quarters of the requests cost the host 10 ms each.
+	p := Predict(d, measured(), Options{Cores: 1.5})
+	expectLimit(t, p, 200, Bottleneck{Cause: Host, Cores: 1.5, Host: "big"})
+	expectLine(t, p.Verdict(), "First bottleneck: the host big, whose machines share 1.5 cores.")
+	expectLine(t, p.Notes(), "Several machines share the cores of big.")
+
+	p = Predict(d, measured(), Options{})
+	expectLine(t, p.Verdict(), "Highest rate: at most 400/s.")
+	expectLine(t, p.Notes(), "The size of the host is unknown. Give its number of cores with --cores.")
+}
+
+func TestDatabaseOnAHostOfUnknownSizeIsUnknown(t *testing.T) {
+	d := chain(tier{"web", 1, Shared, 0.2}, tier{"db", 1, Standby, 0})
+	d.Environment, d.Services[1].Parallel = "prod", true
+
+	row := i18n.Strings(Predict(d, measured(), Options{Rate: 10}).Table()[2])
+	if want := []string{"db", "1", "unknown", "-", "0/s", "?", "?"}; !slices.Equal(row, want) {
+		t.Errorf("got %q", row)
+	}
+}
+
+func TestReplicasAreNotCountedIfRequestsWaitForEachOther(t *testing.T) {
+	contention := Bottleneck{Service: "web", Cause: Contention}
+	m := measured()
+	m.Bottleneck = &contention
+	m.Services["web"] = Cost{CPU: 10, Cores: 0.1, Ceiling: 10} // two replicas were measured
+
+	expectLimit(t, Predict(chain(tier{"web", 1, Shared, 1}), m, Options{}), 10, contention)
+
+	p := Predict(chain(tier{"web", 6, Shared, 1}), m, Options{Rate: 50})
+	expectLimit(t, p, 20, contention)
+	expectLine(t, p.Advice(), "It is unknown whether more replicas of web help.")
+
+	if got := p.Services[0].neededWords(); got != "?" {
+		t.Errorf("%s replicas are needed", got)
+	}
+
+	if got := Predict(chain(tier{"web", 6, Shared, 1}), m, Options{Rate: 15}).Services[0].Needed; got != 2 {
+		t.Errorf("%d replicas are needed for a rate that two have served", got)
+	}
+}
+
+func TestNotesSayWhyFiguresMayMislead(t *testing.T) {
+	d := chain(tier{"web", 1, Shared, 0.2})
+	m := measured()
+	m.Speed = Speed{Mean: 1000, Spread: 0.1}
+
+	if notes := Predict(d, m, Options{}).Notes(); len(notes) > 0 {
+		t.Errorf("a steady test has the notes %q", i18n.Strings(notes))
+	}
+
+	m.Speed.Spread = 0.35
+	m.Development = []string{"web"}
+
+	notes := Predict(d, m, Options{}).Notes()
+	expectLine(t, notes, "The speed of the computer varied by 35% during the load test, so the rates may differ by as much.")
+	expectLine(t, notes, "Measured in development mode: web. These are not the figures of production. "+
+		"End live reload, run roboconf up -d, and measure again.")
+}
+
 func TestServicesCompeteForTheirMachine(t *testing.T) {
 	d := chain(tier{"web", 1, Shared, 0.25}, tier{"db", 1, Standby, 0})
 	d.Services[1].Replicas[0].Machine = "/web1"
 
-	expectLimit(t, Predict(d, measured(), Options{}), 20, Bottleneck{"web", CPULimit, 0.25})
+	expectLimit(t, Predict(d, measured(), Options{}), 20, Bottleneck{Service: "web", Cause: CPULimit, Cores: 0.25})
 }
 
 func TestMachineOfUnknownSize(t *testing.T) {
 	d := chain(tier{"web", 1, Shared, 0})
 	d.Environment, d.SharedHost, d.Services[0].Parallel = "prod", false, true
 
-	expectLimit(t, Predict(d, measured(), Options{}), 100, Bottleneck{"web", UnknownSize, 1})
-	expectLimit(t, Predict(d, measured(), Options{Cores: 4}), 400, Bottleneck{"web", MachineSize, 4})
+	expectLimit(t, Predict(d, measured(), Options{}), 100, Bottleneck{Service: "web", Cause: UnknownSize, Cores: 1})
+	expectLimit(t, Predict(d, measured(), Options{Cores: 4}), 400, Bottleneck{Service: "web", Cause: MachineSize, Cores: 4})
 }
 
 func TestUnexplainedLimitIsKept(t *testing.T) {

@@ -2,6 +2,7 @@ package capacity
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -47,6 +48,8 @@ func (b Bottleneck) Resource() i18n.Text {
 		return i18n.Textf("host, %s", coresWords(b.Cores))
 	case Workers:
 		return "[[bottleneck]]workers"
+	case Contention:
+		return "[[bottleneck]]contention"
 	case SeenCores, UnknownSize:
 		return i18n.Textf("%s (?)", coresWords(b.Cores))
 	}
@@ -62,9 +65,15 @@ func (b Bottleneck) Words() i18n.Text {
 	case MachineSize:
 		return i18n.Textf("%s, whose machine has %s", b.Service, coresWords(b.Cores))
 	case Host:
+		if b.Host != "" {
+			return i18n.Textf("the host %s, whose machines share %s", b.Host, coresWords(b.Cores))
+		}
+
 		return i18n.Textf("the host, where all services share %s", coresWords(b.Cores))
 	case Workers:
 		return i18n.Textf("%s, which has too few workers or threads", b.Service)
+	case Contention:
+		return i18n.Textf("%s, whose requests wait for each other, probably for a lock", b.Service)
 	case SeenCores, UnknownSize:
 		return i18n.Textf("%s, assuming that a replica can use %s", b.Service, coresWords(b.Cores))
 	}
@@ -223,10 +232,10 @@ func (p *Prediction) Tag(s ServicePrediction) i18n.Text {
 // Summary returns a few sentences about a service, with the most important one first.
 func (p *Prediction) Summary(s ServicePrediction) i18n.Text {
 	switch {
-	case !s.Knowledge.Known():
-		return i18n.Textf("The capacity of %s is unknown.", s.Name)
-	case s.Highest == nil:
+	case s.isUnused():
 		return i18n.Textf("The load test did not use %s.", s.Name)
+	case s.Highest == nil:
+		return i18n.Textf("The capacity of %s is unknown.", s.Name)
 	}
 
 	format := i18n.Text("Up to %s (%s).")
@@ -246,7 +255,7 @@ func (p *Prediction) Summary(s ServicePrediction) i18n.Text {
 }
 
 func (s ServicePrediction) highestWords() i18n.Text {
-	if s.Knowledge.Known() && s.Highest == nil {
+	if s.isUnused() {
 		return "[[service]]not used"
 	}
 
@@ -256,10 +265,10 @@ func (s ServicePrediction) highestWords() i18n.Text {
 // BusyWords returns the share of its highest rate that a service needs for a rate, such as "40%".
 func (s ServicePrediction) BusyWords(rate float64) i18n.Text {
 	switch {
-	case !s.Knowledge.Known():
-		return "?"
-	case s.Highest == nil:
+	case s.isUnused():
 		return i18n.Raw("0%")
+	case s.Highest == nil:
+		return "?"
 	case *s.Highest == 0:
 		return "-"
 	}
@@ -269,13 +278,13 @@ func (s ServicePrediction) BusyWords(rate float64) i18n.Text {
 
 func (s ServicePrediction) neededWords() i18n.Text {
 	switch {
-	case !s.Knowledge.Known():
+	case s.Needed > 0:
+		return i18n.Raw(strconv.Itoa(s.Needed))
+	case s.Limit == nil, s.Limit.Cause == Contention:
 		return "?"
-	case s.Needed == 0:
-		return "-"
 	}
 
-	return i18n.Raw(strconv.Itoa(s.Needed))
+	return "-"
 }
 
 // Advice returns what a service needs to serve a rate, or "" if it serves the rate already or is unknown.
@@ -291,14 +300,16 @@ func (s ServicePrediction) Advice(rate float64) i18n.Text {
 
 	switch {
 	case s.Limit.Cause == Host:
+	case s.Limit.Cause == Contention:
+		return i18n.Textf("It is unknown whether more replicas of %s help.", s.Name)
+	case s.NeedsBalancer:
+		return i18n.Textf("%s, or %d replicas behind a load balancer.", need, s.Needed)
 	case s.Needed > 0 && s.Limit.Cause == Workers:
 		return i18n.Textf("%s needs %d replicas, or more workers or threads.", s.Name, s.Needed)
 	case s.Needed > 0:
 		return i18n.Textf("%s needs %d replicas, for %s in total.", s.Name, s.Needed, coresWords(s.CoresNeeded))
 	case s.Sharing == Standby:
 		return i18n.Textf("%s. More replicas do not help, because one of them does all the work.", need)
-	case s.Sharing == Unshared:
-		return i18n.Textf("%s, or replicas behind a load balancer.", need)
 	}
 
 	return i18n.Textf("%s.", need)
@@ -312,7 +323,16 @@ func (p *Prediction) Advice() (lines []i18n.Text) {
 		}
 	}
 
-	if p.SharedHost && p.CoresNeeded > p.HostCores {
+	if slices.ContainsFunc(p.Services, func(s ServicePrediction) bool { return s.NeedsBalancer }) {
+		lines = append(lines, "roboconf scale SERVICE=N adds replicas, and a load balancer where it can.")
+	}
+
+	switch {
+	case !p.SharedHost || p.CoresNeeded <= p.HostCores:
+	case p.HostCores > 0:
+		lines = append(lines, i18n.Textf("The host needs %s for all services together, but has %s.",
+			coresWords(p.CoresNeeded), coresWords(p.HostCores)))
+	default:
 		lines = append(lines, i18n.Textf("The host needs %s for all services together.", coresWords(p.CoresNeeded)))
 	}
 
@@ -350,6 +370,16 @@ func (p *Prediction) assumptions() (lines []i18n.Text) {
 		if s.Limit != nil {
 			causes[s.Limit.Cause] = true
 		}
+
+		if s.Limit != nil && s.Sharing == Unshared && s.Replicas > 1 {
+			lines = append(lines, i18n.Textf("Only one replica of %s is counted, because no load balancer shares its calls. "+
+				"If its callers spread them by themselves, a load test with these replicas shows that.", s.Name))
+		}
+
+		if s.NewBalancer {
+			lines = append(lines, i18n.Textf("The load balancer for %s was not in the load test. It costs the callers "+
+				"a little more CPU.", s.Name))
+		}
 	}
 
 	if causes[SeenCores] {
@@ -358,7 +388,14 @@ func (p *Prediction) assumptions() (lines []i18n.Text) {
 	if causes[UnknownSize] {
 		lines = append(lines, "(?) A machine of unknown size is assumed to have one core. Give its size with --cores.")
 	}
-	if p.SharedHost && p.HostCores == 0 {
+	if causes[Contention] {
+		lines = append(lines, "Requests waited for each other in the load test, so more replicas are assumed not to help. "+
+			"Look for a lock or a connection pool, also in the database.")
+	}
+	if len(p.Hosts) > 0 {
+		lines = append(lines, i18n.Textf("Several machines share the cores of %s.", strings.Join(p.Hosts, ", ")))
+	}
+	if p.lacksHostSize() {
 		lines = append(lines, "The size of the host is unknown. Give its number of cores with --cores.")
 	}
 	if p.Environment != "" {
@@ -387,6 +424,17 @@ func (s Source) Cautions() (lines []i18n.Text) {
 	}
 	if s.BusyHost {
 		lines = append(lines, "Other programs kept the computer busy during the load test, so the rates may be too low.")
+	}
+
+	const unsteady = 0.2
+	if s.Speed.Spread >= unsteady {
+		lines = append(lines, i18n.Textf("The speed of the computer varied by %.0f%% during the load test, so the rates "+
+			"may differ by as much.", 100*s.Speed.Spread))
+	}
+
+	if len(s.Development) > 0 {
+		lines = append(lines, i18n.Textf("Measured in development mode: %s. These are not the figures of production. "+
+			"End live reload, run roboconf up -d, and measure again.", strings.Join(s.Development, ", ")))
 	}
 
 	return lines

@@ -42,10 +42,12 @@ func bottleneckWords(p *capacity.Prediction) i18n.Text {
 	return i18n.Textf("%s: %s", p.Bottleneck.Service, p.Bottleneck.Resource())
 }
 
-// isCertain reports whether a prediction rests on a current measurement of every service.
+// isCertain reports whether a prediction rests on a current measurement of the production build of every service.
 func isCertain(p *capacity.Prediction) bool {
 	isStale := func(s capacity.ServicePrediction) bool { return s.Knowledge == capacity.Stale }
-	return p.Complete && !slices.ContainsFunc(p.Services, isStale)
+	inDevelopment := p.Measured != nil && len(p.Measured.Development) > 0
+
+	return p.Complete && !inDevelopment && !slices.ContainsFunc(p.Services, isStale)
 }
 
 // hasSameLoad reports whether both designs were measured with the same requests.
@@ -68,7 +70,23 @@ func (c *Comparison) rateRow(topic Topic, title i18n.Text, a, b *float64, wordsA
 		return row
 	}
 
+	if c.dependsOnSpeed(a, b) {
+		return row
+	}
+
 	return row.judged(compareWithin(rateTolerance, *a, *b))
+}
+
+// dependsOnSpeed reports whether two rates, which may be nil, would compare differently if the computer had been equally
+// fast in both load tests.
+func (c *Comparison) dependsOnSpeed(a, b *float64) bool {
+	testA, testB := c.A.Capacity.Measured, c.B.Capacity.Measured
+	if a == nil || b == nil || testA == nil || testB == nil || testA.Speed.Mean == 0 || testB.Speed.Mean == 0 {
+		return false
+	}
+
+	atSpeedOfA := *b * (testA.Speed.Mean / testB.Speed.Mean)
+	return compareWithin(rateTolerance, *a, atSpeedOfA) != compareWithin(rateTolerance, *a, *b)
 }
 
 // answer says whether a design serves the rate that was asked for. A better answer has a higher value.
@@ -172,6 +190,10 @@ func (c *Comparison) capacityNotes() (notes []i18n.Text) {
 
 	if !c.hasSameConditions() {
 		notes = append(notes, "The rates come from two load tests, and the computer was busy. Repeat them when it is quiet.")
+	}
+
+	if c.dependsOnSpeed(c.A.Capacity.Highest, c.B.Capacity.Highest) {
+		notes = append(notes, "The computer was faster in one load test than in the other. Repeat both on one quiet computer.")
 	}
 
 	return notes

@@ -193,6 +193,30 @@ func TestCapacityIsOnlyJudgedIfItIsCertain(t *testing.T) {
 	}
 }
 
+func TestCapacityIsNotJudgedIfTheComputerExplainsTheDifference(t *testing.T) {
+	const unknown = "It is unknown which design serves more requests."
+	measuredAt := func(speed, highest float64, development ...string) *Design {
+		d := serving(highest, capacity.Measured)
+		d.Capacity.Measured.Speed.Mean = speed
+		d.Capacity.Measured.Development = development
+
+		return d
+	}
+
+	for name, c := range map[string]struct {
+		b    *Design
+		want string
+	}{
+		"only the computer was faster": {measuredAt(1300, 130), unknown},
+		"the design is faster too":     {measuredAt(1300, 200), "B serves more requests"},
+		"development mode":             {measuredAt(1000, 50, "web"), unknown},
+	} {
+		if got := verdictOf(Of(measuredAt(1000, 100), c.b)); !strings.Contains(got, c.want) {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
+}
+
 func TestPrices(t *testing.T) {
 	costing := func(month float64, currency string, unknown int) *Design {
 		d := design()

@@ -44,7 +44,7 @@ type Request struct {
 }
 
 // DefaultDuration is the Duration of a description that gives none.
-const DefaultDuration = 10 * time.Second
+const DefaultDuration = 20 * time.Second
 
 // These are the limits of a description.
 const (

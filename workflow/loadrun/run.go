@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -25,8 +26,26 @@ type Test struct {
 	Lab    Lab
 	Design *capacity.Design
 	Load   Description
+	// Development lists the services that run in development mode; see InDevelopment.
+	Development []string
 	// Progress is called with each step and its result.
 	Progress func(i18n.Text)
+
+	timeReference func() time.Duration // see the function of that name
+}
+
+// Warnings returns what the user should know before the test begins.
+func (t Test) Warnings() (warnings []i18n.Text) {
+	if warning := t.Load.WriteWarning(); warning != "" {
+		warnings = append(warnings, warning)
+	}
+
+	if len(t.Development) > 0 {
+		warnings = append(warnings, i18n.Textf("the test measures the development build of %s; "+
+			"for the production build, end live reload and run roboconf up -d", strings.Join(t.Development, ", ")))
+	}
+
+	return warnings
 }
 
 // Result is the outcome of a valid load test.
@@ -48,7 +67,9 @@ type Result struct {
 var ErrInvalid = i18n.Errorf("the measurement is invalid")
 
 const (
-	idleDuration = 3 * time.Second
+	// idleDuration covers three of the checks that an agent runs every two seconds. They are most of the idle use, and a
+	// shorter period would count too many or too few of them.
+	idleDuration = 6 * time.Second
 	stepDuration = 2 * time.Second
 	// stepFactor is the factor by which each step raises the number of clients.
 	stepFactor = 4
@@ -81,6 +102,7 @@ func (t Test) Run(ctx context.Context) (*Result, error) {
 	transport := to.transport()
 	defer transport.CloseIdleConnections()
 
+	t.timeReference = timeReference
 	result, err := t.run(ctx, generator{to, transport, t.Load.Requests}, st)
 	if ctx.Err() != nil { // requests have failed because of that
 		return nil, ctx.Err()
@@ -109,21 +131,31 @@ func (t Test) run(ctx context.Context, g generator, before api.Status) (*Result,
 		}
 	}
 
+	stopMeter := startSpeedMeter(ctx, t.timeReference)
 	result, observed, err := t.measureLoad(ctx, g, level)
+	speed := stopMeter()
 	if err != nil {
 		return nil, err
+	}
+
+	observed.Idle = idle
+	if capacity.NeedsSoloRate(t.Design, observed) {
+		if observed.SoloRate, err = t.measureSolo(ctx, g); err != nil {
+			return nil, err
+		}
 	}
 
 	if err := t.checkUnchanged(ctx, before); err != nil {
 		return nil, err
 	}
 
-	observed.Idle = idle
 	result.Warnings = warnings
 	result.Measurement = capacity.Derive(t.Design, observed)
 	result.Measurement.Date = time.Now().UTC().Truncate(time.Second)
 	result.Measurement.Requests = t.Load.Summary()
 	result.Measurement.FailingClients = level.failingClients
+	result.Measurement.Speed = speed
+	result.Measurement.Development = t.Development
 
 	return result, nil
 }
@@ -158,6 +190,20 @@ func (t Test) measureIdle(ctx context.Context) (capacity.Readings, error) {
 	}
 
 	return s.readings(), nil
+}
+
+// measureSolo returns the rate of a single client.
+func (t Test) measureSolo(ctx context.Context, g generator) (float64, error) {
+	rate, count := runStep(ctx, g, 1)
+	switch {
+	case ctx.Err() != nil:
+		return 0, ctx.Err()
+	case count.hasTooManyFailures():
+		return 0, failuresError(count)
+	}
+
+	t.Progress(i18n.Textf("1 client: %s", capacity.RateWords(&rate)))
+	return rate, nil
 }
 
 // loadLevel is a number of concurrent clients, together with what is known about a higher number.
@@ -256,6 +302,7 @@ func (t Test) measureLoad(ctx context.Context, g generator, level loadLevel) (*R
 
 	observed.Rate = float64(succeeded) / s.elapsed().Seconds()
 	observed.Saturated = level.saturated || fellShort(t.Load.Rate, s.elapsed(), succeeded)
+	observed.Clients = result.Clients
 	observed.Loaded = s.readings()
 	observed.HostCores = float64(s.hostCores)
 	observed.HostUsed = s.hostUsed.mean()

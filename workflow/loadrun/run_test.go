@@ -27,6 +27,8 @@ const (
 // fakeLab has one service with some workers. A request holds a worker for serviceTime, and costs cpuTime.
 type fakeLab struct {
 	workers chan struct{}
+	// lock is held by each request that has a worker, unless it is nil.
+	lock chan struct{}
 	// fails reports whether a request gets an error, from its number and the number of requests in progress.
 	fails func(number, inProgress int) bool
 
@@ -56,7 +58,7 @@ func (l *fakeLab) RoundTrip(r *http.Request) (*http.Response, error) {
 	l.mu.Unlock()
 
 	l.workers <- struct{}{}
-	err := retry.Sleep(r.Context(), serviceTime)
+	err := l.work(r.Context())
 	<-l.workers
 
 	l.mu.Lock()
@@ -72,6 +74,15 @@ func (l *fakeLab) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 
 	return &http.Response{StatusCode: 200, Body: http.NoBody, Request: r}, nil
+}
+
+func (l *fakeLab) work(ctx context.Context) error {
+	if l.lock != nil {
+		l.lock <- struct{}{}
+		defer func() { <-l.lock }()
+	}
+
+	return retry.Sleep(ctx, serviceTime)
 }
 
 func (l *fakeLab) Usage(context.Context) (api.Usage, error) {
@@ -107,6 +118,7 @@ func webDesign() *capacity.Design {
 func (l *fakeLab) test(ctx context.Context, load Description) (*Result, error) {
 	st, _ := l.Status(ctx)
 	test := Test{Lab: l, Design: webDesign(), Load: load, Progress: func(i18n.Text) {}}
+	test.timeReference = func() time.Duration { return time.Millisecond }
 
 	return test.run(ctx, generator{target{origin: "http://lab"}, l, load.Requests}, st)
 }
@@ -127,8 +139,30 @@ func TestRisingLoadFindsTheLimitOfTheWorkers(t *testing.T) {
 				t.Errorf("%d workers: got %+v", workers, web)
 			}
 
+			if m.Speed != (capacity.Speed{Mean: 1000}) {
+				t.Errorf("%d workers: the speed is %+v", workers, m.Speed)
+			}
+
 			if want := (capacity.Bottleneck{Service: "web", Cause: capacity.Workers}); *m.Bottleneck != want {
 				t.Errorf("%d workers: the bottleneck is %+v", workers, m.Bottleneck)
+			}
+		})
+	}
+}
+
+func TestLockIsNotTakenForTooFewWorkers(t *testing.T) {
+	for _, workers := range []int{2, 5} {
+		synctest.Test(t, func(t *testing.T) {
+			lab := newFakeLab(workers)
+			lab.lock = make(chan struct{}, 1)
+
+			result, err := lab.test(t.Context(), Default())
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			if m := result.Measurement; m.Bottleneck.Cause != capacity.Contention || !isNear(m.Rate, 20) {
+				t.Errorf("%d workers: rate %v, %+v", workers, m.Rate, m.Bottleneck)
 			}
 		})
 	}

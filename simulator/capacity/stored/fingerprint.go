@@ -39,7 +39,8 @@ type fingerprinter struct {
 }
 
 // addFingerprints sets the fingerprint of each service of a design. It covers the recipe, the code, the exports of the
-// first replica and the variables of the lab. It leaves out what a prediction allows for: replicas and CPU limits.
+// first replica and the variables of the lab. It leaves out what a prediction allows for: replicas, their load
+// balancing and CPU limits.
 func (p Project) addFingerprints(ctx context.Context, d *capacity.Design) error {
 	f, err := newFingerprinter(p)
 	if err != nil {
@@ -90,7 +91,9 @@ func (f *fingerprinter) addInstance(ctx context.Context, h hash.Hash, i *model.I
 	component := g.Component(i.Component)
 
 	for _, v := range g.Exports(component) {
-		fmt.Fprintf(h, "export %q %q\n", v.Name, v.Value.Text)
+		if _, name := model.SplitName(v.Name); name != model.LoadBalancing {
+			fmt.Fprintf(h, "export %q %q\n", v.Name, v.Value.Text)
+		}
 	}
 	for _, override := range i.Overrides {
 		fmt.Fprintf(h, "override %q %q\n", override.Name, override.Value)

@@ -8,11 +8,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
-	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/simulator/capacity"
 	"github.com/roboconf/workbench/simulator/weak"
@@ -78,23 +76,4 @@ func (p Project) Design(ctx context.Context) (*capacity.Design, error) {
 	}
 
 	return d, p.addFingerprints(ctx, d)
-}
-
-// DevelopmentWarning returns a warning about the services that run another program under live reload, or "" if there
-// are none.
-func (p Project) DevelopmentWarning() i18n.Text {
-	var names []string
-	for _, s := range p.Subject.Services.Services {
-		spec := p.Loaded.Images[s.Component]
-		if spec != nil && !s.Job && (spec.Values[image.KeyDevCommand] != "" || spec.Values[image.KeyDevTarget] != "") {
-			names = append(names, s.Name)
-		}
-	}
-
-	if names == nil {
-		return ""
-	}
-
-	return i18n.Textf("after live reload, the test measures the development build of %s; "+
-		"for the production build, end live reload and run roboconf up -d", strings.Join(names, ", "))
 }

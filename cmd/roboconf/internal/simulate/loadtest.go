@@ -104,14 +104,21 @@ func (o loadTestOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, 
 		return err
 	}
 
-	for _, warning := range []i18n.Text{load.WriteWarning(), project.DevelopmentWarning()} {
-		if warning != "" {
-			s.Notify("warning: %s", warning)
-		}
+	test := loadrun.Test{Lab: d.Client, Design: design, Load: load, Progress: s.Report}
+	if test.Development, err = loadrun.InDevelopment(project.Dir, project.Subject.Services); err != nil {
+		return err
 	}
 
-	result, err := loadrun.Test{Lab: d.Client, Design: design, Load: load, Progress: s.Report}.Run(ctx)
+	for _, warning := range test.Warnings() {
+		s.Notify("warning: %s", warning)
+	}
+
+	result, err := test.Run(ctx)
 	if err != nil {
+		if ctx.Err() != nil {
+			s.Notify("%s is unchanged", capacity.File)
+		}
+
 		return err
 	}
 
