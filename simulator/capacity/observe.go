@@ -111,7 +111,7 @@ func NeedsSoloRate(d *Design, o Observation) bool {
 // By Little's law, Rate/SoloRate requests would be in progress if each took as long as it does alone. All other
 // requests wait: either unread in a socket, or after a worker has taken them.
 func (o Observation) workersWait() bool {
-	const leastWaiting, leastSlowdown = 0.75, 1.5
+	const leastSlowdown = 1.5
 
 	if o.SoloRate == 0 {
 		return false
@@ -123,7 +123,7 @@ func (o Observation) workersWait() bool {
 	}
 
 	working := o.Rate / o.SoloRate
-	return taken-working >= leastWaiting && taken >= leastSlowdown*working
+	return taken-working >= standingQueue && taken >= leastSlowdown*working
 }
 
 // coresOf returns the cores that each replica of a service uses. It returns false if a reading is missing.

@@ -78,7 +78,7 @@ func TestReplicasOnlyHelpIfTheyShareTheCalls(t *testing.T) {
 	expectLine(t, p.Advice(), "web needs 1 core, or 5 replicas behind a load balancer.")
 	expectLine(t, p.Advice(), "db needs 0.21 cores. More replicas do not help, because one of them does all the work.")
 
-	if web, db := p.Service("web"), p.Service("db"); web.Needed != 0 || db.Needed != 0 || *db.Highest != 50 {
+	if web, db := p.Service("web"), p.Service("db"); web.Needed != 5 || !web.NeedsBalancer || db.Needed != 0 || *db.Highest != 50 {
 		t.Errorf("web %+v, db %+v", web, db)
 	}
 }

@@ -85,6 +85,7 @@ func measuredShop(t *testing.T) string {
 
 func TestOnlyChangedCodeOrSettingsMakeAServiceStale(t *testing.T) {
 	const instances, recipe = "roboconf/instances/main.instances", "roboconf/graph/Web/recipe.properties"
+	const graph = "roboconf/graph/main.graph"
 
 	for _, c := range []struct {
 		name, file, text string
@@ -92,6 +93,7 @@ func TestOnlyChangedCodeOrSettingsMakeAServiceStale(t *testing.T) {
 	}{
 		{"replicas", instances, "instance of VM { name: web; count: 3; instance of Web { name: web; } }\n" + database, nil},
 		{"CPU limit and comment", recipe, "# faster\n" + webRecipe + "option.nano-cpus = 500000000\n", nil},
+		{"load balancing", graph, strings.Replace(shop[graph], "5432", "5432, load_balancing = tcp", 1), nil},
 		{"document", "web/README.md", "Hello", nil},
 		{"ignored file", "web/debug.log", "Hello", nil},
 		{"code of no service", "tools/import.py", "pass", nil},
