@@ -276,9 +276,8 @@ func (cc *capacityController) confirmAndTest(load loadrun.Description) {
 	}
 
 	test := loadrun.Test{Load: load}
-	if test.Development, err = loadrun.InDevelopment(project.Dir, project.Subject.Services); err != nil {
-		cc.message = errorStatus(err)
-		return
+	if lab, isLab := cc.runs.lab.(live.LoadTarget); isLab { // otherwise, test says why there is no lab
+		test.Development = loadrun.ServicesOf(project.Subject.Services, lab.InDevelopment())
 	}
 
 	warnings := test.Warnings()

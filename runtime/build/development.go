@@ -73,6 +73,12 @@ func (p *project) noteDevelopment() (names []string) {
 	return names
 }
 
+// ReadDevelopment returns the components that the build with a lock file has put into development mode.
+func ReadDevelopment(file string) []string {
+	lock, _ := readLock(file) // a plan reports a damaged file
+	return lock.Development
+}
+
 // needsKit reports whether a development image would have to be built from a kit, without network. A kit has only the
 // dependencies of the production build.
 func (p *project) needsKit(ctx context.Context, e Engine) bool {

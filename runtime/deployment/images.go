@@ -41,12 +41,6 @@ func LockPath(root, source, environment string) string {
 	return filepath.Join(filepath.Dir(root), "builds", fmt.Sprintf("%x.json", sum[:12]))
 }
 
-// InDevelopment returns the components that the last build for the lab of a folder has put into development mode.
-func InDevelopment(root, dir string) ([]string, error) {
-	l, err := readLock(root, dir, "")
-	return l.Development, err
-}
-
 // readLock returns the last build of the files in a folder. Releases and uploads contain their own lock file.
 func readLock(root, dir, environment string) (l template.Lock, err error) {
 	file := LockPath(root, dir, environment)

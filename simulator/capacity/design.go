@@ -48,6 +48,8 @@ type Service struct {
 	Balanceable bool
 	// OneAddress means that its callers reach it through a load balancer on their own machines.
 	OneAddress bool
+	// Elects means that the service only holds the quorum of a cluster, and gets no requests.
+	Elects bool
 	// External means that the service runs outside of the application.
 	External bool
 	// Fingerprint identifies the code and the settings of the service. DesignOf leaves it empty; see package stored.
@@ -93,6 +95,7 @@ func DesignOf(files fs.FS, r *load.Result, s *weak.Subject) (*Design, error) {
 			Parallel:    service.Kind == services.SQL || roles[k] == services.RoleBalancer,
 			Balanceable: sharing == Unshared && !balancers[service.Name] && !s.HasData(&service),
 			OneAddress:  hasOneAddress(s.App, s.Services, service),
+			Elects:      service.Elects,
 			External:    service.External,
 		})
 	}

@@ -18,8 +18,8 @@ const FormatVersion = 1
 
 // Measurement is the result of a load test.
 type Measurement struct {
-	Version     int       `json:"version"`
-	Date        time.Time `json:"date"`
+	Version int       `json:"version"`
+	Date    time.Time `json:"date"`
 	// Requests describes the load, without queries, headers and bodies, because those may hold secrets.
 	Requests []string `json:"requests"`
 	Rate     float64  `json:"rate"` // the successful requests per second
@@ -64,13 +64,15 @@ type Cost struct {
 	Shared bool `json:"shared,omitempty"`
 	// OneAddress is that of the Service in the test.
 	OneAddress bool `json:"oneAddress,omitempty"`
+	// Unreached means that the load added no more to its use of CPU than the idle use varies, so its cost is unknown.
+	Unreached bool `json:"unreached,omitempty"`
 	// Behind means that a background service did not keep up, so that its real cost is higher.
 	Behind bool `json:"behind,omitempty"`
 }
 
 // Bottleneck is the resource that is exhausted first.
 type Bottleneck struct {
-	Service string  `json:"service,omitempty"` // "" for the causes Host and Unexplained
+	Service string  `json:"service,omitempty"` // "" for the causes Host, Disturbed and Unexplained
 	Cause   Cause   `json:"cause"`
 	Cores   float64 `json:"cores,omitempty"` // the size of the resource, if it is CPU
 	Host    string  `json:"host,omitempty"`  // for the cause Host, its name, unless all machines run on it
@@ -92,6 +94,8 @@ const (
 	SeenCores Cause = "seen-cores"
 	// UnknownSize stands for the one core that is assumed for a machine whose size is not in the files.
 	UnknownSize Cause = "unknown-size"
+	// Disturbed means that the rate stopped rising while other programs kept the host busy, which hides the cause.
+	Disturbed Cause = "disturbed"
 	// Unexplained means that the rate stopped rising although no service was busy or had a queue.
 	Unexplained Cause = "unexplained"
 )

@@ -82,8 +82,8 @@ func Derive(d *Design, o Observation) *Measurement {
 	case labFillsHost:
 		m.HostCores = round(used) // the load generator and the engine need the rest
 		m.Bottleneck = &Bottleneck{Cause: Host, Cores: m.HostCores}
-	case starved != nil && starved.Parallel && hostIsBusy: // it has a worker for each request, but they get no CPU
-		m.Bottleneck = &Bottleneck{Cause: Host, Cores: o.HostCores}
+	case m.BusyHost: // a queue says nothing about workers that get no CPU
+		m.Bottleneck = &Bottleneck{Cause: Disturbed}
 	case starved != nil:
 		cost := m.Services[starved.Name]
 		cost.Ceiling = round(o.Rate / float64(serving(*starved, cost, len(starved.Replicas))))
@@ -97,7 +97,31 @@ func Derive(d *Design, o Observation) *Measurement {
 		m.Bottleneck = &Bottleneck{Cause: Unexplained}
 	}
 
+	d.markUnreached(m)
 	return m
+}
+
+// markUnreached marks the services for which nothing shows that they got requests. A program that cannot reach a service
+// often answers with an error page and the status 200.
+func (d *Design) markUnreached(m *Measurement) {
+	const leastCores, idleNoise = 0.002, 0.25
+
+	worked := map[string]bool{}
+	for _, s := range d.Services {
+		cost := m.Services[s.Name]
+		idle := cost.Idle * float64(serving(s, cost, len(s.Replicas)))
+		isBottleneck := m.Bottleneck != nil && m.Bottleneck.Service == s.Name
+		worked[s.Name] = isBottleneck || cost.CPU/1000*m.Rate >= max(leastCores, idleNoise*idle)
+	}
+
+	for _, s := range d.Services {
+		cost, measured := m.Services[s.Name]
+		mayPassOn := s.Parallel && slices.ContainsFunc(s.Calls, func(name string) bool { return worked[name] })
+		if measured && !s.Background && !s.Elects && !worked[s.Name] && !mayPassOn {
+			cost.Unreached = true
+			m.Services[s.Name] = cost
+		}
+	}
 }
 
 // NeedsSoloRate reports whether the rate of a single client could change the bottleneck that Derive finds.
@@ -206,7 +230,7 @@ func costOf(s Service, idle, loaded []float64, rate float64) Cost {
 	cost.Shared = s.Balanceable && replicas > 1 && busiest > 0 && slices.Min(milliseconds) >= evenShare*busiest
 
 	if s.Sharing == Shared || cost.Shared || replicas == 1 {
-		cost.CPU = round(sum(milliseconds))
+		cost.CPU = round(1000 * max(sum(loaded)-sum(idle), 0) / rate) // the noise of the replicas evens out
 		return cost
 	}
 

@@ -51,7 +51,7 @@ func TestBottleneckOfAnObservation(t *testing.T) {
 		want     Bottleneck
 	}{
 		"a limit behind a queue": {
-			Reading{Cores: 0.1, Limit: 0.2, Queued: 7}, Reading{Cores: 0.19, Limit: 0.2}, 1, Bottleneck{Service: "api", Cause: CPULimit, Cores: 0.2},
+			Reading{Cores: 0.1, Limit: 0.2, Queued: 7}, Reading{Cores: 0.19, Limit: 0.2}, 1, cpuLimitOf("api", 0.2),
 		},
 		"the caller has few workers": {
 			Reading{Cores: 0.1, Queued: 7}, Reading{Cores: 0.1, Queued: 0.1}, 1, Bottleneck{Service: "web", Cause: Workers},
@@ -84,15 +84,22 @@ func TestBottleneckOfAnObservation(t *testing.T) {
 	}
 }
 
-func TestDatabaseThatWaitsForABusyHostHasNoCeiling(t *testing.T) {
+func TestQueueOnABusyHostShowsNoCeiling(t *testing.T) {
 	d := chain(tier{"web", 1, Shared, 0}, tier{"db", 1, Standby, 0})
 	d.Services[1].Parallel = true
 
 	o := observe(Readings{"/web1": {Cores: 0.1, Queued: 20}, "/db1": {Cores: 0.2, Queued: 2}})
 	o.HostUsed = 4
 
-	if m := Derive(d, o); m.Bottleneck.Cause != Host || m.Services["db"].Ceiling != 0 || !m.BusyHost {
-		t.Errorf("got %+v, %+v", m.Bottleneck, m)
+	for _, queued := range []float64{2, 0} { // at the database, or only at its caller
+		o.Loaded["/db1"] = Reading{Cores: 0.2, Queued: queued}
+
+		m := Derive(d, o)
+		if m.Bottleneck.Cause != Disturbed || m.Services["db"].Ceiling+m.Services["web"].Ceiling != 0 || !m.BusyHost {
+			t.Errorf("got %+v, %+v", m.Bottleneck, m)
+		}
+
+		expectLine(t, Predict(d, m, Options{Rate: 200}).Verdict(), "It is unknown whether it can serve 200 requests a second.")
 	}
 }
 
@@ -155,7 +162,7 @@ func TestReplicasWithoutABalancerCountIfTheyWereSeenToShareTheCalls(t *testing.T
 		return Predict(chain(tier{"api", 4, Unshared, 0.21}), Derive(chain(tier{"api", 2, Unshared, 0.21}), o), Options{})
 	}
 
-	atLimit := Bottleneck{Service: "api", Cause: CPULimit, Cores: 0.21}
+	atLimit := cpuLimitOf("api", 0.21)
 	expectLimit(t, predictFour(0.065, 0.055), 800, atLimit)
 	expectLimit(t, predictFour(0.11, 0.01), 200, atLimit)
 	expectLine(t, predictFour(0.11, 0.01).Notes(), note)
@@ -173,4 +180,24 @@ func TestBalancerThatWasNotMeasuredIsNamed(t *testing.T) {
 	if Predict(d, Derive(d, o), Options{}).Services[0].NewBalancer {
 		t.Error("a balancer that was measured counts as new")
 	}
+}
+
+func TestServiceThatTheLoadDidNotReachIsUnknown(t *testing.T) {
+	d := chain(tier{"gate", 1, Unshared, 0}, tier{"web", 1, Shared, 0.2}, tier{"api", 2, Shared, 0.2}, tier{"etcd", 1, Standby, 0})
+	d.Services[0].Parallel = true
+	d.Services[3].Elects = true
+
+	// The idle use of the replicas of api varies in both directions.
+	m := Derive(d, observe(Readings{
+		"/gate1": {Cores: 0.011}, "/web1": {Cores: 0.2, Limit: 0.2}, "/api1": {Cores: 0.017}, "/api2": {Cores: 0.005},
+		"/etcd1": {Cores: 0.01},
+	}))
+
+	p := Predict(d, m, Options{})
+	if p.Complete || p.Service("api").Highest != nil {
+		t.Errorf("complete %t, api %+v", p.Complete, p.Service("api"))
+	}
+
+	expectLine(t, p.Notes(), "Unknown, because the load caused no noticeable work: api. Choose requests that use it, "+
+		"and check that their responses are not error pages.")
 }

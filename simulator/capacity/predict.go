@@ -28,7 +28,8 @@ type Prediction struct {
 	Bottleneck *Bottleneck `json:"bottleneck,omitempty"`
 	// AfterLoss is the highest rate after the worst loss of one machine. It is nil if that is not known.
 	AfterLoss *float64 `json:"rateAfterLoss,omitempty"`
-	// Complete is false if an unknown service or the unknown size of the host may set a lower limit.
+	// Complete is false if an unknown service, the unknown size of the host or a limit that a disturbed test could not
+	// identify may set a lower limit.
 	Complete bool `json:"complete"`
 	// SharedHost means that all machines share a host, and HostCores is its size, or 0 if that is not known.
 	SharedHost bool    `json:"sharedHost,omitempty"`
@@ -83,8 +84,9 @@ const (
 	Measured   Knowledge = "measured"
 	Stale      Knowledge = "stale" // its code or its settings have changed since the load test
 	Unmeasured Knowledge = "unmeasured"
-	Behind     Knowledge = "behind"   // see Cost.Behind
-	External   Knowledge = "external" // it runs outside of the application
+	Unreached  Knowledge = "unreached" // see Cost.Unreached
+	Behind     Knowledge = "behind"    // see Cost.Behind
+	External   Knowledge = "external"  // it runs outside of the application
 )
 
 // Known reports whether there are figures.
@@ -105,7 +107,7 @@ func Predict(d *Design, m *Measurement, o Options) *Prediction {
 	p.Highest, p.Bottleneck = whole.lowest.result()
 	p.HostCores = n.hostCores
 	p.Hosts = d.hostNames()
-	p.Complete = p.Highest != nil && !p.lacksHostSize()
+	p.Complete = p.Highest != nil && !p.lacksHostSize() && (m.Bottleneck == nil || m.Bottleneck.Cause != Disturbed)
 	p.Services = []ServicePrediction{}
 
 	if o.Rate > 0 {
@@ -286,6 +288,8 @@ func (n *network) knowledgeOf(s Service) Knowledge {
 		return External
 	case !measured:
 		return Unmeasured
+	case cost.Unreached:
+		return Unreached
 	case cost.Behind:
 		return Behind
 	case cost.Fingerprint != s.Fingerprint:

@@ -48,6 +48,10 @@ func measured() *Measurement {
 	}}
 }
 
+func cpuLimitOf(service string, cores float64) Bottleneck {
+	return Bottleneck{Service: service, Cause: CPULimit, Cores: cores}
+}
+
 func expectLimit(t *testing.T, p *Prediction, rate float64, want Bottleneck) {
 	t.Helper()
 
@@ -66,15 +70,15 @@ func expectLine(t *testing.T, lines []i18n.Text, want string) {
 
 func TestBottleneckMovesWhenReplicasAreAdded(t *testing.T) {
 	db := tier{"db", 1, Standby, 0.11}
-	expectLimit(t, Predict(chain(tier{"web", 1, Shared, 0.2}, db), measured(), Options{}), 20, Bottleneck{Service: "web", Cause: CPULimit, Cores: 0.2})
-	expectLimit(t, Predict(chain(tier{"web", 2, Shared, 0.2}, db), measured(), Options{}), 40, Bottleneck{Service: "web", Cause: CPULimit, Cores: 0.2})
-	expectLimit(t, Predict(chain(tier{"web", 3, Shared, 0.2}, db), measured(), Options{}), 50, Bottleneck{Service: "db", Cause: CPULimit, Cores: 0.11})
+	expectLimit(t, Predict(chain(tier{"web", 1, Shared, 0.2}, db), measured(), Options{}), 20, cpuLimitOf("web", 0.2))
+	expectLimit(t, Predict(chain(tier{"web", 2, Shared, 0.2}, db), measured(), Options{}), 40, cpuLimitOf("web", 0.2))
+	expectLimit(t, Predict(chain(tier{"web", 3, Shared, 0.2}, db), measured(), Options{}), 50, cpuLimitOf("db", 0.11))
 }
 
 func TestReplicasOnlyHelpIfTheyShareTheCalls(t *testing.T) {
 	p := Predict(chain(tier{"web", 3, Unshared, 0.2}, tier{"db", 3, Standby, 0.11}), measured(), Options{Rate: 100})
 
-	expectLimit(t, p, 20, Bottleneck{Service: "web", Cause: CPULimit, Cores: 0.2})
+	expectLimit(t, p, 20, cpuLimitOf("web", 0.2))
 	expectLine(t, p.Advice(), "web needs 1 core, or 5 replicas behind a load balancer.")
 	expectLine(t, p.Advice(), "db needs 0.21 cores. More replicas do not help, because one of them does all the work.")
 
@@ -122,7 +126,7 @@ func TestProgramIsNotAssumedToUseMoreCoresThanSeen(t *testing.T) {
 	expectLimit(t, Predict(d, m, Options{}), 300, Bottleneck{Service: "web", Cause: SeenCores, Cores: 3})
 
 	d.Services[0].Parallel = true
-	expectLimit(t, Predict(d, m, Options{}), 400, Bottleneck{Service: "web", Cause: CPULimit, Cores: 4})
+	expectLimit(t, Predict(d, m, Options{}), 400, cpuLimitOf("web", 4))
 }
 
 func TestWorkersLimitEachReplica(t *testing.T) {
@@ -130,7 +134,7 @@ func TestWorkersLimitEachReplica(t *testing.T) {
 	m.Services["web"] = Cost{CPU: 10, Ceiling: 15}
 
 	expectLimit(t, Predict(chain(tier{"web", 2, Shared, 4}), m, Options{}), 30, Bottleneck{Service: "web", Cause: Workers})
-	expectLimit(t, Predict(chain(tier{"web", 2, Shared, 0.1}), m, Options{}), 20, Bottleneck{Service: "web", Cause: CPULimit, Cores: 0.1})
+	expectLimit(t, Predict(chain(tier{"web", 2, Shared, 0.1}), m, Options{}), 20, cpuLimitOf("web", 0.1))
 }
 
 func TestServicesCompeteForASharedHost(t *testing.T) {
@@ -218,7 +222,7 @@ func TestServicesCompeteForTheirMachine(t *testing.T) {
 	d := chain(tier{"web", 1, Shared, 0.25}, tier{"db", 1, Standby, 0})
 	d.Services[1].Replicas[0].Machine = "/web1"
 
-	expectLimit(t, Predict(d, measured(), Options{}), 20, Bottleneck{Service: "web", Cause: CPULimit, Cores: 0.25})
+	expectLimit(t, Predict(d, measured(), Options{}), 20, cpuLimitOf("web", 0.25))
 }
 
 func TestMachineOfUnknownSize(t *testing.T) {

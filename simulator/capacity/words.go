@@ -76,6 +76,8 @@ func (b Bottleneck) Words() i18n.Text {
 		return i18n.Textf("%s, whose requests wait for each other, probably for a lock", b.Service)
 	case SeenCores, UnknownSize:
 		return i18n.Textf("%s, assuming that a replica can use %s", b.Service, coresWords(b.Cores))
+	case Disturbed:
+		return "unknown, because other programs kept the computer busy"
 	}
 
 	return "unknown, because no service was busy or had a queue"
@@ -351,6 +353,8 @@ func (p *Prediction) Notes() (lines []i18n.Text) {
 	}{
 		{Unmeasured, "Not measured: %s. Run roboconf load-test again."},
 		{Stale, "Changed since the load test: %s. Run roboconf load-test again."},
+		{Unreached, "Unknown, because the load caused no noticeable work: %s. Choose requests that use it, and check " +
+			"that their responses are not error pages."},
 		{Behind, "Unknown, because the work piled up: %s. Run roboconf load-test with a lower --rate."},
 		{External, "Unknown, because it runs elsewhere: %s. Ask its provider."},
 	} {

@@ -99,6 +99,8 @@ type Deployment struct {
 	// SourceDiffers reports whether the source of the images, as of the last plan, differs from the source of a
 	// release; it may be nil.
 	SourceDiffers func(context.Context, api.Origin) bool
+	// InDevelopment returns the components that run in development mode; it may be nil.
+	InDevelopment func() []string
 	// Changes reads what the environment changes in the model; nil on this host.
 	Changes func() Change
 	// Reopen opens the deployment again, with another manager.

@@ -23,6 +23,15 @@ func (r *Run) Status(ctx context.Context) (api.Status, error) { return r.client.
 // Usage implements live.LoadTarget.
 func (r *Run) Usage(ctx context.Context) (api.Usage, error) { return r.client.Usage(ctx) }
 
+// InDevelopment implements live.LoadTarget.
+func (r *Run) InDevelopment() []string {
+	if r.deployment.InDevelopment == nil {
+		return nil
+	}
+
+	return r.deployment.InDevelopment()
+}
+
 // measureInterval is the pause between two measurements, and measureTimeout is how long one may take.
 const (
 	measureInterval = 2 * time.Second

@@ -14,11 +14,13 @@ type Meter interface {
 	Measure(on bool)
 }
 
-// LoadTarget is a Lab that a load test can observe. Its methods ask the manager, so they must not be called in the event
-// loop.
+// LoadTarget is a Lab that a load test can observe. Status and Usage ask the manager, so they must not be called in the
+// event loop.
 type LoadTarget interface {
 	Status(context.Context) (api.Status, error)
 	Usage(context.Context) (api.Usage, error)
+	// InDevelopment returns the components that run in development mode.
+	InDevelopment() []string
 }
 
 // Address returns the address at which clients reach the application, or "" if it is not known.

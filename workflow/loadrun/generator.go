@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 	"sync"
 	"time"
 
@@ -122,7 +123,7 @@ type load struct {
 // tally counts the requests that have ended.
 type tally struct {
 	succeeded, failed int
-	firstFailure      string
+	firstFailure      i18n.Text
 }
 
 // hasTooManyFailures reports whether the failures make a test invalid.
@@ -167,8 +168,23 @@ func (l *load) record(result *vegeta.Result) {
 
 	l.tally.failed++
 	if l.tally.firstFailure == "" {
-		l.tally.firstFailure = result.Error
+		l.tally.firstFailure = describeFailure(result)
 	}
+}
+
+// describeFailure says why a request has failed, and names it without its query, which may hold a secret.
+func describeFailure(result *vegeta.Result) i18n.Text {
+	reason := i18n.Raw(strings.TrimPrefix(result.Error[strings.LastIndex(result.Error, `": `)+1:], ": ")) // without the URL
+	if result.Latency >= requestTimeout {
+		reason = i18n.Textf("no response within %s", requestTimeout)
+	}
+
+	u, err := url.Parse(result.URL)
+	if err != nil {
+		return reason
+	}
+
+	return i18n.Textf("%s (%s)", reason, result.Method+" "+u.Path)
 }
 
 // count returns the requests that have ended so far.

@@ -26,12 +26,23 @@ type Test struct {
 	Lab    Lab
 	Design *capacity.Design
 	Load   Description
-	// Development lists the services that run in development mode; see InDevelopment.
+	// Development lists the services that run in development mode; see ServicesOf.
 	Development []string
 	// Progress is called with each step and its result.
 	Progress func(i18n.Text)
 
 	timeReference func() time.Duration // see the function of that name
+}
+
+// ServicesOf returns the names of the services of some components.
+func ServicesOf(all *services.Map, components []string) (names []string) {
+	for _, s := range all.Services {
+		if slices.Contains(components, s.Component) {
+			names = append(names, s.Name)
+		}
+	}
+
+	return names
 }
 
 // Warnings returns what the user should know before the test begins.
@@ -199,7 +210,7 @@ func (t Test) measureSolo(ctx context.Context, g generator) (float64, error) {
 	case ctx.Err() != nil:
 		return 0, ctx.Err()
 	case count.hasTooManyFailures():
-		return 0, failuresError(count)
+		return 0, t.failuresError(count)
 	}
 
 	t.Progress(i18n.Textf("1 client: %s", capacity.RateWords(&rate)))
@@ -225,7 +236,7 @@ func (t Test) raiseLoad(ctx context.Context, g generator) (loadLevel, error) {
 		case ctx.Err() != nil:
 			return level, ctx.Err()
 		case count.hasTooManyFailures() && level.clients == 0:
-			return level, failuresError(count)
+			return level, t.failuresError(count)
 		case count.hasTooManyFailures():
 			t.Progress(i18n.Textf("%d clients: %d requests failed: %s", clients, count.failed, count.firstFailure))
 			level.failingClients = clients
@@ -291,7 +302,7 @@ func (t Test) measureLoad(ctx context.Context, g generator, level loadLevel) (*R
 	case err != nil:
 		return nil, observed, err
 	case count.hasTooManyFailures():
-		return nil, observed, failuresError(count)
+		return nil, observed, t.failuresError(count)
 	case succeeded < minRequests:
 		return nil, observed, i18n.Errorf("%w, because only %d requests ended; use a longer --duration", ErrInvalid, succeeded)
 	}
@@ -333,7 +344,7 @@ func (t Test) sampleLoad(ctx context.Context, l *load) (s *sampler, succeeded in
 		}
 
 		if last = l.count(); last.failed >= hopelessFailures && last.hasTooManyFailures() {
-			return nil, 0, failuresError(last)
+			return nil, 0, t.failuresError(last)
 		}
 	}
 
@@ -342,9 +353,15 @@ func (t Test) sampleLoad(ctx context.Context, l *load) (s *sampler, succeeded in
 
 func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
-func failuresError(count tally) error {
-	return i18n.Errorf("%w, because %d of %d requests failed, the first with: %s; see roboconf logs, or use a lower --rate",
-		ErrInvalid, count.failed, count.failed+count.succeeded, count.firstFailure)
+func (t Test) failuresError(count tally) error {
+	advice := i18n.Text("see roboconf logs")
+	if t.Load.Rate > 0 {
+		advice = i18n.Textf("the lab may not serve %s, so leave out the rate to find its highest one, or see roboconf logs",
+			capacity.RateWords(&t.Load.Rate))
+	}
+
+	return i18n.Errorf("%w, because %d of %d requests failed, the first with: %s; %s",
+		ErrInvalid, count.failed, count.failed+count.succeeded, count.firstFailure, advice)
 }
 
 // startedReplicas returns the paths of the started replicas of each service of a lab.

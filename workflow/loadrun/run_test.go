@@ -204,8 +204,8 @@ func TestRequestsAreMixedByWeight(t *testing.T) {
 func TestFailuresMakeATestInvalid(t *testing.T) {
 	for want, fails := range map[string]func(number, inProgress int) bool{
 		"GET / fails even without load: the response is 503": func(int, int) bool { return true },
-		"because 4 of":                         func(number, _ int) bool { return number%10 == 0 },
-		"requests failed, the first with: 503": func(number, _ int) bool { return number > 200 },
+		"because 4 of": func(number, _ int) bool { return number%10 == 0 },
+		"with: 503 Service Unavailable (GET /); see": func(number, _ int) bool { return number > 200 },
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			lab := newFakeLab(1)
@@ -293,4 +293,24 @@ func TestStoppedServiceIsNotMeasured(t *testing.T) {
 	if part, err := runningPart(webDesign(), st); err != nil || len(part.Services) > 0 {
 		t.Errorf("got %+v, %v", part, err)
 	}
+}
+
+func TestRateThatIsFarTooHighIsNamed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		load, err := Parse("load", "request.a = /a?token=secret\nrate = 500")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		lab := newFakeLab(1)
+		lab.lock = make(chan struct{}, 1)
+		lab.fails = func(number, _ int) bool { return number > 1 } // the fake ignores the timeout of the client
+		time.AfterFunc(time.Second, func() { lab.lock <- struct{}{} }) // after the first request
+		time.AfterFunc(idleDuration+requestTimeout+5*time.Second, func() { <-lab.lock })
+
+		const want = "the first with: no response within 30s (GET /a); the lab may not serve 500/s"
+		if _, err := lab.test(t.Context(), load); !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v", err)
+		}
+	})
 }

@@ -54,7 +54,7 @@ const (
 	acme = `
 		runtime/platform/container/certs github.com/caddyserver/... github.com/mholt/acmez/v3 go.uber.org/... `
 	loadTests = `
-		workflow/loadrun simulator/capacity/... github.com/tsenart/vegeta/v12 golang.org/x/net `
+		workflow/loadrun simulator/capacity/... github.com/tsenart/vegeta/v12 golang.org/x/net golang.org/x/sys `
 	// sockets is what a new proxy needs to take over the ports of the old one.
 	sockets = " internal/sys/takeover golang.org/x/sys "
 	clouds  = "runtime/target runtime/target/cloud internal/config/targetkeys model model/diag model/source "

@@ -25,6 +25,8 @@ type capacityOptions struct {
 	cores float64
 }
 
+var errCores = i18n.Errorf("--cores needs a number of cores, such as 4")
+
 // isSet reports whether one of the flags is given.
 func (o capacityOptions) isSet() bool { return o != capacityOptions{} }
 
@@ -33,7 +35,7 @@ func (o capacityOptions) parse() (options capacity.Options, err error) {
 	const maxCores = 1e6
 
 	if isValid := o.cores >= 0 && o.cores <= maxCores; !isValid {
-		return options, i18n.Errorf("--cores needs a number of cores, such as 4")
+		return options, errCores
 	}
 
 	options.Cores = o.cores

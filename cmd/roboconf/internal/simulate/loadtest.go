@@ -105,9 +105,7 @@ func (o loadTestOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, 
 	}
 
 	test := loadrun.Test{Lab: d.Client, Design: design, Load: load, Progress: s.Report}
-	if test.Development, err = loadrun.InDevelopment(project.Dir, project.Subject.Services); err != nil {
-		return err
-	}
+	test.Development = loadrun.ServicesOf(project.Subject.Services, d.InDevelopment())
 
 	for _, warning := range test.Warnings() {
 		s.Notify("warning: %s", warning)

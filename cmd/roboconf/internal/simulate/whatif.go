@@ -56,6 +56,8 @@ func WhatIfCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			switch {
 			case o.backup != "" && o.fix == "":
 				return i18n.Errorf("--fix backup and --backup PLACE need each other")
+			case cmd.Flags().Changed("cores") && o.capacity.cores == 0:
+				return errCores
 			case !o.wantsWeakPoints() && !o.capacity.isSet():
 				return cli.MinimumNArgs(1)(cmd, args)
 			}

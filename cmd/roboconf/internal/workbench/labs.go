@@ -181,6 +181,7 @@ func (l *labs) connect(
 		CloudServer:   d.Remote != nil && d.Remote.Machine != nil,
 		NameSources:   d.Project.NameSources,
 		SourceDiffers: d.Project.SourceDiffers,
+		InDevelopment: d.InDevelopment,
 	}
 
 	if dir, name := deployment.SplitReference(reference); name != "" {
