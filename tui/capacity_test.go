@@ -36,7 +36,7 @@ func TestDiagramShowsTheCapacity(t *testing.T) {
 	p.See("Capacity of shop in the lab", "First bottleneck: web, which has too few workers", "Not measured: worker.")
 
 	p.Keys("r", "1", "0", "0", "enter")
-	p.See("It cannot serve 100 requests a second.", "web needs more workers or threads")
+	p.See("It cannot serve 100 requests a second.", "web needs 2 replicas, or more workers or threads")
 
 	p.Keys("esc")
 	p.See("! 200% busy?", "20% busy?")

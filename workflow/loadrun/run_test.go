@@ -88,6 +88,8 @@ func (l *fakeLab) work(ctx context.Context) error {
 func (l *fakeLab) Usage(context.Context) (api.Usage, error) {
 	const idleMilliCPU = 5
 
+	synctest.Wait() // the clients whose requests end at this moment send their next ones first
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -304,7 +306,7 @@ func TestRateThatIsFarTooHighIsNamed(t *testing.T) {
 
 		lab := newFakeLab(1)
 		lab.lock = make(chan struct{}, 1)
-		lab.fails = func(number, _ int) bool { return number > 1 } // the fake ignores the timeout of the client
+		lab.fails = func(number, _ int) bool { return number > 1 }     // the fake ignores the timeout of the client
 		time.AfterFunc(time.Second, func() { lab.lock <- struct{}{} }) // after the first request
 		time.AfterFunc(idleDuration+requestTimeout+5*time.Second, func() { <-lab.lock })
 
