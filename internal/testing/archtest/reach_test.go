@@ -377,7 +377,7 @@ var mayReach = []importRule{
 		runtime/fsm runtime/agent`},
 	{"runtime/agentd/session", "it runs commands like the services of the agent", values + probing + `
 		runtime/patch runtime/fsm runtime/agent runtime/plugin runtime/plugin/... runtime/agentd/redis
-		runtime/agentd/pid1`},
+		runtime/agentd/pid1 runtime/agentd/balancing`},
 	{"runtime/agentd/redis", leaf, ""},
 	{"runtime/agentd/launch", "it starts the agent's program and stays as small as that", values + probing + `
 		runtime/agentd runtime/fsm runtime/agent runtime/eventloop runtime/bus runtime/bus/amqp
