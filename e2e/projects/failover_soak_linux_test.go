@@ -47,11 +47,7 @@ func TestLifeOfACluster(t *testing.T) {
 	l.up()
 	stop := l.startWriting()
 
-	l.run("roboconf", "what-if", "--fix", "failover:postgresql")
-	l.up()
-	l.awaitWrites()
-	l.expectNoLostWrite("the server has joined a cluster")
-
+	l.checkJoin()
 	l.checkRollingUpdate()
 	l.checkMemberWithEmptyDisk()
 	stop()
@@ -65,6 +61,26 @@ func TestLifeOfACluster(t *testing.T) {
 
 	l.checkReturnToSingleServer()
 	stop()
+}
+
+// checkJoin turns the single server into a cluster. A large file makes the standbys take a while to copy the data, during
+// which commits must not wait for them.
+func (l *ledgerProject) checkJoin() {
+	const ballast = "/srv/postgresql/data/ballast"
+	l.run("docker", "exec", "--user=postgres", l.container("postgresql"), "truncate", "--size=1G", ballast)
+
+	l.run("roboconf", "what-if", "--fix", "failover:postgresql")
+	l.up()
+	l.awaitWrites()
+	l.expectNoLostWrite("the server has joined a cluster")
+
+	if log := l.run("roboconf", "logs", "/postgresql/server"); strings.Contains(log, `standby "pg_basebackup" is now`) {
+		l.t.Errorf("commits have waited for the first copy of the data:\n%s", log)
+	}
+
+	for _, machine := range l.awaitWholeCluster() {
+		l.run("docker", "exec", l.container(machine), "rm", ballast)
+	}
 }
 
 func (l *ledgerProject) checkRollingUpdate() {
