@@ -163,6 +163,7 @@ func TestAProcessNeverGetsTwoCaches(t *testing.T) {
 	p.contains(p.change(p.add(builtin("memcached"), "Shop")), "ShopWeb leaves /redis/server/shopweb")
 	p.has(instancesFile, "for: Shop;", "!for: ShopWeb;")
 	p.has("packages/.gitattributes", "* -text")
+	p.has("packages/.gitignore", "\n!*/\n")
 }
 
 func TestConsumersLoseTheImportsOfARemovedPackage(t *testing.T) {

@@ -13,22 +13,25 @@ import (
 // Lock returns the lines of the lock file.
 func (d *Draft) Lock() packages.Lock { return d.lock }
 
-// setLock replaces the lock file, or deletes it if lock is empty. It creates or deletes the .gitattributes file of the
-// packages with it.
+// setLock replaces the lock file, or deletes it if lock is empty. It creates or deletes the files that tell git how to
+// store the packages with it.
 func (d *Draft) setLock(lock packages.Lock) {
 	attributes := path.Join(packages.Dir, ".gitattributes")
+	ignore := path.Join(packages.Dir, ".gitignore")
 	d.lock = lock
 	d.loaded = nil
 
 	if len(lock) == 0 {
 		d.files.remove(packages.LockFile)
 		d.files.remove(attributes)
+		d.files.remove(ignore)
 		return
 	}
 
 	// See gitattributes(5).
 	d.createIfMissing(attributes,
 		"# Git must not change line ends here, because packages.lock has checksums.\n* -text linguist-generated\n")
+	d.createIfMissing(ignore, "# The packages need all their folders, also if the project ignores a name such as lib/.\n!*/\n")
 	d.setText(packages.LockFile, lock.String())
 }
 
