@@ -85,12 +85,13 @@ const (
 
 // checkEffect saves a new page, which must be served as soon as that is reported. A change may take several lines, and
 // each names its first file. So the last file that is saved has a new name, which sorts first because left counts down.
+// If that file gets a line of its own, the restart for the first one may already have taken it along.
 func (d *developer) checkEffect(left int) {
 	name := fmt.Sprintf("%04d.js", left)
 	d.watcher.after(func() {
 		d.write("server.js", server(http.StatusOK, name)+"//"+d.content())
 		d.write(name, "")
-	}, "saved "+name+`.*: restarted .* in [\d.]+ s`)
+	}, "saved "+name+`.*: (restarted .* in [\d.]+ s|no running service is affected)`)
 
 	d.wantPage("200 " + name)
 
