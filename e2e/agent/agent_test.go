@@ -465,6 +465,9 @@ func lines(t *testing.T, path string) (list []string) {
 
 // The limits of the program: 12 MB on disk, and 12 MiB of memory when idle, with some room here.
 // BenchmarkFirstHeartbeat measures how quick it is.
+//
+// slices.SortFunc adds about 17 KB for each type of element, so the agent's packages use sort.Slice where speed does
+// not matter. go tool nm -size shows what else takes room.
 func TestSmallAndQuick(t *testing.T) {
 	t.Parallel()
 

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/roboconf/workbench/model"
@@ -30,7 +31,7 @@ func newComponentInfo(g *model.Graph, c *model.Component) *componentInfo {
 		info.addImport(imp)
 	}
 
-	slices.SortFunc(info.prefixes, func(a, b importedPrefix) int { return strings.Compare(a.name, b.name) })
+	sort.Slice(info.prefixes, func(i, j int) bool { return info.prefixes[i].name < info.prefixes[j].name })
 	return info
 }
 

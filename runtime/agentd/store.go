@@ -1,7 +1,6 @@
 package agentd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +9,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -221,7 +221,8 @@ func (h *effectHandler) listLogFiles(e agent.GatherLogs) (list []logFile) {
 			}
 		}
 
-		slices.SortStableFunc(list[from:], func(a, b logFile) int { return cmp.Compare(b.modTime, a.modTime) })
+		added := list[from:]
+		sort.SliceStable(added, func(i, j int) bool { return added[i].modTime > added[j].modTime })
 	}
 
 	return list

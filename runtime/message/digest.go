@@ -4,6 +4,7 @@ import (
 	"hash/fnv"
 	"io"
 	"slices"
+	"sort"
 	"strconv"
 )
 
@@ -11,7 +12,7 @@ import (
 // agents use it to compare their models (LC-104).
 func Digest(known [][2]string) string {
 	known = slices.Clone(known)
-	slices.SortFunc(known, func(x, y [2]string) int { return slices.Compare(x[:], y[:]) })
+	sort.Slice(known, func(i, j int) bool { return slices.Compare(known[i][:], known[j][:]) < 0 })
 
 	h := fnv.New64a()
 	for _, pair := range known {

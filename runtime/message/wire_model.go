@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/codec/jsoncodec"
@@ -46,7 +47,7 @@ func (b *ModelSet) codeFields(c *coder) {
 		}
 
 		if c.Reading {
-			slices.SortFunc(b.Bindings, func(x, y Binding) int { return strings.Compare(x.Prefix, y.Prefix) })
+			sort.Slice(b.Bindings, func(i, j int) bool { return b.Bindings[i].Prefix < b.Bindings[j].Prefix })
 		}
 	})
 

@@ -151,9 +151,11 @@ func decodeIfBase64(text string) string {
 func (s *userDataReader) readAzureGuestFiles(context.Context) (machineData, error) {
 	custom, err := findXMLText(filepath.Join(s.azureDir,
 		"ovf-env.xml"), func(e xml.StartElement, d *xml.Decoder) (string, bool) {
-		var text string
-		ok := e.Name.Local == "CustomData" && d.DecodeElement(&text, &e) == nil
-		return text, ok
+		if e.Name.Local != "CustomData" {
+			return "", false
+		}
+
+		return readXMLText(d)
 	})
 	if err != nil {
 		return machineData{}, err
@@ -176,6 +178,29 @@ func (s *userDataReader) readAzureGuestFiles(context.Context) (machineData, erro
 	}
 
 	return t, err
+}
+
+// readXMLText returns the text of the element that has just begun, without that of its children. DecodeElement does
+// the same, but would add its reflection to the agent.
+func readXMLText(d *xml.Decoder) (string, bool) {
+	var text strings.Builder
+	for {
+		token, err := d.Token()
+		if err != nil {
+			return "", false
+		}
+
+		switch token := token.(type) {
+		case xml.CharData:
+			text.Write(token)
+		case xml.StartElement:
+			if d.Skip() != nil {
+				return "", false
+			}
+		case xml.EndElement:
+			return text.String(), true
+		}
+	}
 }
 
 // findXMLText returns the text that match extracts from the first element of an XML file that it accepts.

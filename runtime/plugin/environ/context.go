@@ -1,7 +1,6 @@
 package environ
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/roboconf/workbench/model"
@@ -127,10 +127,11 @@ func byLocalName(vars []model.Variable) Tree {
 
 // importLists returns a sorted list with an entry for each prefix that has an import.
 func importLists(all []agent.Imports) []Tree {
+	sorted := slices.Clone(all)
+	sort.Slice(sorted, func(i, j int) bool { return sorted[i].Prefix < sorted[j].Prefix })
+
 	lists := make([]Tree, 0, len(all))
-	for _, p := range slices.SortedFunc(slices.Values(all), func(a, b agent.Imports) int {
-		return cmp.Compare(a.Prefix, b.Prefix)
-	}) {
+	for _, p := range sorted {
 		if len(p.From) == 0 {
 			continue
 		}

@@ -1,9 +1,9 @@
 package file
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 
@@ -62,7 +62,7 @@ func parseInstructions(entries []settings.Entry, action string) (list []instruct
 		}
 	}
 
-	slices.SortFunc(list, func(a, b instruction) int { return cmp.Compare(a.position, b.position) })
+	sort.Slice(list, func(i, j int) bool { return list[i].position < list[j].position })
 	return list, nil
 }
 

@@ -10,7 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
+	"sort"
 	"sync"
 	"time"
 
@@ -303,8 +303,8 @@ func (b *Blobs) evictOldest(keep string) error {
 		return err
 	}
 
-	slices.SortFunc(all, func(x, y blobFile) int {
-		return cmp.Or(x.lastUsed.Compare(y.lastUsed), cmp.Compare(x.name, y.name))
+	sort.Slice(all, func(i, j int) bool {
+		return cmp.Or(all[i].lastUsed.Compare(all[j].lastUsed), cmp.Compare(all[i].name, all[j].name)) < 0
 	})
 	b.size = 0
 	for _, f := range all {

@@ -14,7 +14,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"os"
-	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"time"
@@ -72,8 +72,9 @@ func (s Script) MarshalJSON() ([]byte, error) {
 		list = append(list, jsonRule{key, rule})
 	}
 
-	slices.SortFunc(list, func(x, y jsonRule) int {
-		return cmp.Or(strings.Compare(x.Subject, y.Subject), strings.Compare(x.Operation, y.Operation))
+	sort.Slice(list, func(i, j int) bool {
+		x, y := list[i], list[j]
+		return cmp.Or(strings.Compare(x.Subject, y.Subject), strings.Compare(x.Operation, y.Operation)) < 0
 	})
 
 	return json.Marshal(list)

@@ -4,6 +4,7 @@ package mounts
 import (
 	"path"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -46,6 +47,6 @@ func Parse(text string) (volumes []Volume, err error) {
 		volumes = append(volumes, v)
 	}
 
-	slices.SortStableFunc(volumes, func(a, b Volume) int { return strings.Compare(a.Folder, b.Folder) })
+	sort.SliceStable(volumes, func(i, j int) bool { return volumes[i].Folder < volumes[j].Folder })
 	return volumes, nil
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -96,7 +97,9 @@ func (c *pageCheck) chooseSocket(listeners []netip.AddrPort, expected []uint16) 
 		expected = []uint16{c.page.Port}
 	}
 
-	listeners = slices.SortedFunc(slices.Values(listeners), netip.AddrPort.Compare)
+	listeners = slices.Clone(listeners)
+	sort.Slice(listeners, func(i, j int) bool { return listeners[i].Compare(listeners[j]) < 0 })
+
 	for _, at := range listeners {
 		isExpected := len(expected) == 0 || slices.Contains(expected, at.Port())
 		if isExpected && !at.Addr().IsLoopback() && !slices.Contains(program.DebugPorts, at.Port()) {
