@@ -51,7 +51,7 @@ func findKubernetes() (string, error) {
 		return "", err
 	}
 
-	if _, err := os.Stat(filepath.Join(kubernetesPrograms, "kube-apiserver")); err != nil {
+	if _, err := os.Stat(filepath.Join(kubernetesPrograms, "traefik")); err != nil {
 		return "", errors.New("the programs of Kubernetes are not installed: run tools/install-kubernetes.sh")
 	}
 

@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
-# install-kubernetes.sh installs the programs of Kubernetes for the test bed, from conda-forge. It needs root and
+# install-kubernetes.sh installs Kubernetes and Traefik for the test beds, from conda-forge. It needs root and
 # micromamba, and does nothing if they are already installed.
 set -euo pipefail
 
 version=1.34.3
+traefik=3.7.1
 prefix=/usr/local/lib/roboconf-kubernetes # e2e/clusters.go looks there
 
-if compgen -G "$prefix/conda-meta/kubernetes-server-$version-*.json" >/dev/null; then
+if compgen -G "$prefix/conda-meta/kubernetes-server-$version-*.json" >/dev/null &&
+	compgen -G "$prefix/conda-meta/traefik-$traefik-*.json" >/dev/null; then
 	exit 0
 fi
 
@@ -15,4 +17,5 @@ if ! command -v micromamba >/dev/null; then
 	exit 1
 fi
 
-micromamba create -q -y -p "$prefix" -c conda-forge "kubernetes-server=$version" "kubernetes-node=$version"
+micromamba create -q -y -p "$prefix" -c conda-forge "kubernetes-server=$version" "kubernetes-node=$version" \
+	"traefik=$traefik"

@@ -6,6 +6,7 @@
 set -euo pipefail
 dir=$(dirname "$(realpath "$0")")
 gateway=10.77.0.1
+ingress=10.77.0.2
 
 run() { exec nsenter -t "$(<"$dir/outer.pid")" -n "$@"; }
 on() { exec nsenter -t "$(<"$dir/$1.pid")" -n -m -u -p env -i HOME=/root PATH=/usr/sbin:/usr/bin "${@:2}"; }
@@ -54,6 +55,7 @@ network() {
 	# Without an address of its own, a bridge changes it when a port is added.
 	ip link add bed address 02:00:00:00:00:01 type bridge
 	ip address add $gateway/24 dev bed
+	ip address add $ingress/24 dev bed
 	ip link set bed up
 	# There is no route out. A router says so at once.
 	echo 1 >/proc/sys/net/ipv4/ip_forward
@@ -72,7 +74,8 @@ network() {
 	EOF
 	daemon registry docker-registry serve registry.yaml
 	daemon dns dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts --local=/#/ \
-		--address=/debian.org/$gateway --local=/debian.org/ --server=/svc.cluster.local/$gateway#5300
+		--address=/debian.org/$gateway --local=/debian.org/ --server=/svc.cluster.local/$gateway#5300 \
+		--address=/example.org/$ingress --local=/example.org/
 	await curl -fsS http://$gateway:5000/v2/
 }
 

@@ -27,7 +27,19 @@ start_cluster() {
 		await node_ready "$n"
 	done
 	ip route add 10.96.0.0/16 via "${gateway}1"
+	start_traefik
 	await docker -H "unix://$dir/node1.sock" version
+}
+
+# Traefik runs in the outer network, like a load balancer that no lost node affects. Its entry points are those of its
+# Helm chart.
+start_traefik() {
+	api /apis/networking.k8s.io/v1/ingressclasses -H 'Content-Type: application/yaml' \
+		-d '{metadata: {name: traefik}, spec: {controller: traefik.io/ingress-controller}}'
+	KUBECONFIG=kubeconfig daemon traefik kubernetes/traefik --global.checknewversion=false \
+		--global.sendanonymoususage=false --providers.kubernetesingress \
+		--providers.kubernetesingress.ingressendpoint.ip="$ingress" --entrypoints.web.address="$ingress:80" \
+		--entrypoints.websecure.address="$ingress:443" --entrypoints.websecure.http.tls=true
 }
 
 credentials() {

@@ -23,6 +23,9 @@ import (
 // Gateway is the address by which nodes and containers reach the outer network.
 const Gateway = "10.77.0.1"
 
+// IngressAddress is the address of Traefik in a Kubernetes bed. In a bed, the names below example.org resolve to it.
+const IngressAddress = "10.77.0.2"
+
 // openInNamespace calls open in the network namespace that namespaceFile refers to. The resulting socket stays in that
 // namespace, whichever thread uses it.
 func openInNamespace[S any](namespaceFile string, open func() (S, error)) (socket S, err error) {

@@ -31,9 +31,12 @@ func main() {
 func run(ctx context.Context, kind string) error {
 	switch kind {
 	case "swarm":
-		return runUntilInterrupted(ctx, clustertest.StartSwarm, clustertest.SwarmVariable, swarmHelp)
+		return runUntilInterrupted(ctx, clustertest.StartSwarm, clustertest.SwarmVariable, swarmHelp,
+			clustertest.Registry)
 	case "kubernetes":
-		return runUntilInterrupted(ctx, clustertest.StartKubernetes, clustertest.KubernetesVariable, kubernetesHelp)
+		return runUntilInterrupted(ctx, clustertest.StartKubernetes, clustertest.KubernetesVariable, kubernetesHelp,
+			clustertest.Registry, strings.TrimPrefix(clustertest.APIServer, "https://"),
+			clustertest.IngressAddress+":80", clustertest.IngressAddress+":443")
 	}
 
 	return errors.New("usage: bed swarm|kubernetes")
@@ -50,9 +53,10 @@ const (
 )
 
 // runUntilInterrupted starts a bed, prints how to use it, and closes it when ctx is canceled. envVariable is the
-// variable that makes tests use this bed.
+// variable that makes tests use this bed. The addresses in relayed get a port on this host.
 func runUntilInterrupted(
 	ctx context.Context, start func(context.Context) (*clustertest.Bed, error), envVariable, extraHelp string,
+	relayed ...string,
 ) error {
 	startTime := time.Now()
 
@@ -64,6 +68,17 @@ func runUntilInterrupted(
 	fmt.Printf("Ready after %s. Ctrl-C or kill %d removes the bed.\n",
 		time.Since(startTime).Round(time.Second), os.Getpid())
 	fmt.Printf("  BED=%s\n  export %s=$BED   # tests use this bed\n%s\n", b.Dir, envVariable, commonHelp+extraHelp)
+
+	for _, address := range relayed {
+		relay, err := b.RelayIn(address)
+		if err != nil {
+			return errors.Join(err, b.Close())
+		}
+		defer relay.Close()
+
+		fmt.Printf("  %s leads to %s\n", relay.Address, address)
+	}
+
 	<-ctx.Done()
 
 	return b.Close()
