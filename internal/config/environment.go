@@ -100,7 +100,12 @@ func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 		}
 	}
 
-	e.checkWithoutServer(handlers[e.Targets[""]] == dockerHandler)
+	if handler, _ := targetkeys.Find(handlers[e.Targets[""]]); handler.IsCluster() {
+		e.checkInCluster(handler)
+	} else {
+		e.checkWithoutServer(handler.Name == dockerHandler)
+	}
+
 	e.checkHandlers(entries, handlers, joining)
 	return e, nil
 }

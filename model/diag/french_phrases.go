@@ -282,6 +282,12 @@ var frenchPhrases = map[string]string{
 	"it has no effect, because the environment is protected": "elle est sans effet, car l'environnement est protégé",
 
 	"it needs the line one-server = true": "elle nécessite la ligne one-server = true",
+	"it has no effect in a cluster, whose target says where certificates come from: %s": "" +
+		"elle est sans effet dans un cluster, dont la cible indique d'où viennent les certificats : %s",
+	"it has no effect in a cluster, whose target lists the published ports: %s": "" +
+		"elle est sans effet dans un cluster, dont la cible énumère les ports publiés : %s",
+	"in a cluster, it needs a line such as domain = shop.example.org": "" +
+		"dans un cluster, elle nécessite une ligne telle que domain = shop.example.org",
 	"one server runs its manager itself; delete this line": "" +
 		"un serveur unique héberge son gestionnaire ; supprimez cette ligne",
 	"one server always gets a copy of the mounted files; delete this line": "" +

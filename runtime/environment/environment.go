@@ -126,6 +126,8 @@ func Open(dir, name string) (Environment, error) {
 	}
 	if file.Map[targetkeys.OneServer] == "true" {
 		err = e.useOneServer(file)
+	} else if target.InCluster(e.Target) {
+		e.addServerSettings(file)
 	}
 
 	return e, err

@@ -46,11 +46,7 @@ func (e *Environment) useOneServer(file config.Environment) error {
 		}
 	}
 
-	for key, value := range file.Map {
-		if config.IsServerKey(key) && value != "" {
-			e.Target[target.ServerPrefix+key] = value
-		}
-	}
+	e.addServerSettings(file)
 
 	if handler.IsCloud() {
 		e.Target[target.ServerPrefix+targetkeys.ServerDigest] = digestOf(e.Server)
@@ -59,6 +55,15 @@ func (e *Environment) useOneServer(file config.Environment) error {
 	e.mounts = config.MountsCopy
 	e.Web = webOf(file.Map, e.Manager)
 	return nil
+}
+
+// addServerSettings adds the keys that one server and clusters share to the properties of the environment.
+func (e Environment) addServerSettings(file config.Environment) {
+	for key, value := range file.Map {
+		if config.IsServerKey(key) && value != "" {
+			e.Target[target.ServerPrefix+key] = value
+		}
+	}
 }
 
 // Digest returns a digest of the targets, which include the settings of a one-server environment.

@@ -1,6 +1,10 @@
 package target
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/roboconf/workbench/internal/config/targetkeys"
+)
 
 // ServerPrefix is the prefix that the keys of targetkeys.Server have in the properties of an environment.
 const ServerPrefix = "server:"
@@ -8,6 +12,17 @@ const ServerPrefix = "server:"
 // OnOneServer reports whether the machines of an environment are containers on the same host as their manager.
 func OnOneServer(environment map[string]string) bool {
 	return environment[ServerPrefix+"one-server"] == "true"
+}
+
+// InCluster reports whether the machines of an environment are in a cluster.
+func InCluster(environment map[string]string) bool {
+	handler, _ := targetkeys.Find(environment["handler"])
+	return handler.IsCluster()
+}
+
+// HasProxy reports whether visitors reach an environment through our proxy. A cluster only has one for a domain.
+func HasProxy(environment map[string]string) bool {
+	return OnOneServer(environment) || (InCluster(environment) && environment[ServerPrefix+targetkeys.Domain] != "")
 }
 
 // ServerSettings returns the keys of targetkeys.Server that an environment sets, under the names that they have in its

@@ -52,7 +52,7 @@ var Cluster = []Key{
 }
 
 // IsCluster reports whether the handler is Kubernetes or Swarm, where a scheduler places the machines.
-func (h Handler) IsCluster() bool { return h.Name == "kubernetes" || h.Name == "swarm" }
+func (h Handler) IsCluster() bool { return h.Name == KubernetesHandler || h.Name == "swarm" }
 
 // checkCluster checks the keys of Cluster.
 func checkCluster(c *checker) {

@@ -13,8 +13,19 @@ const Kubeconfig = "kubernetes.kubeconfig"
 // ServiceType is the key that says from where published ports can be reached. It also applies to existing machines.
 const ServiceType = "kubernetes.service"
 
+// KubernetesHandler is the value of the key handler for Kubernetes.
+const KubernetesHandler = "kubernetes"
+
+// These keys describe the Ingress of an environment with a domain.
+const (
+	IngressClass            = "kubernetes.ingress.class"
+	IngressAnnotationPrefix = "kubernetes.ingress.annotation."
+	TLSSecret               = "kubernetes.tls.secret"
+	TLSIssuer               = "kubernetes.tls.issuer"
+)
+
 var kubernetes = Handler{
-	Name:       "kubernetes",
+	Name:       KubernetesHandler,
 	Does:       "Machines are pods of a Kubernetes cluster.",
 	checkRules: checkKubernetes,
 	Keys: slices.Concat([]Key{
@@ -44,6 +55,27 @@ var kubernetes = Handler{
 			Default: "ClusterIP",
 			Values:  []string{"ClusterIP", "NodePort", "LoadBalancer"},
 			Does:    "Where published ports are open: inside the cluster, on every node, or at a load balancer.",
+		},
+		{
+			Name:    IngressClass,
+			Example: "traefik",
+			Does:    "The class of the Ingress for the environment's `domain`. Without it, the default of the cluster.",
+		},
+		{
+			Name:    IngressAnnotationPrefix + "<NAME>",
+			Example: "VALUE",
+			Does:    "An annotation of that Ingress, for the settings of your ingress controller.",
+		},
+		{
+			Name:    TLSSecret,
+			Example: "shop-tls",
+			Does:    "The Secret of the namespace with the certificate for the `domain`.",
+		},
+		{
+			Name:    TLSIssuer,
+			Example: "letsencrypt",
+			Does: "The ClusterIssuer with which cert-manager gets that certificate, or `Issuer/NAME` for an issuer of " +
+				"the namespace.",
 		},
 		{
 			Name:    "kubernetes.storage-class",
@@ -106,7 +138,13 @@ func checkKubernetes(c *checker) {
 		c.addParseError(key, syntaxError("[a-z0-9-]", "my-shop", c.value(key)))
 	}
 
-	objects := []string{"kubernetes.storage-class", "kubernetes.manager.storage-class", "kubernetes.pull-secret"}
+	if _, name := ParseIssuer(c.value(TLSIssuer)); c.hasValue(TLSIssuer) && !objectNamePattern().MatchString(name) {
+		c.addParseError(TLSIssuer, syntaxError("NAME, Issuer/NAME", "letsencrypt", c.value(TLSIssuer)))
+	}
+
+	objects := []string{
+		"kubernetes.storage-class", "kubernetes.manager.storage-class", "kubernetes.pull-secret", IngressClass, TLSSecret,
+	}
 	for _, key := range objects {
 		if slices.ContainsFunc(Items(c.value(key)),
 			func(name string) bool { return !objectNamePattern().MatchString(name) }) {
@@ -130,6 +168,24 @@ func checkKubernetes(c *checker) {
 	c.addParseError("engine.constraint", err)
 	_, err = ParseMemory(c.value("kubernetes.manager.memory"))
 	c.addParseError("kubernetes.manager.memory", err)
+}
+
+// These are the kinds of the issuers of cert-manager.
+const (
+	ClusterIssuer   = "ClusterIssuer"
+	NamespaceIssuer = "Issuer"
+)
+
+// ParseIssuer splits the value of TLSIssuer into the kind and the name of an issuer.
+func ParseIssuer(text string) (kind, name string) {
+	prefix, name, _ := strings.Cut(text, "/")
+	for _, kind := range []string{ClusterIssuer, NamespaceIssuer} {
+		if strings.EqualFold(prefix, kind) && name != "" {
+			return kind, name
+		}
+	}
+
+	return ClusterIssuer, text
 }
 
 // ParseNodeSelector parses the labels that a node of Kubernetes must have: LABEL=VALUE, separated by commas.

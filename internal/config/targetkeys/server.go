@@ -9,7 +9,7 @@ const OneServer = "one-server"
 // the manager on the server does not receive the target.
 const ServerDigest = "server.digest"
 
-// Server lists the keys of a one-server environment. The other keys in it require OneServer, except that
+// Server lists the keys of a one-server environment. The other keys in it require OneServer or a cluster, except that
 // WebCheck also works on a container engine.
 var Server = slices.Concat([]Key{{
 	Name:    OneServer,

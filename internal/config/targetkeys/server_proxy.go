@@ -1,11 +1,12 @@
 package targetkeys
 
-// These keys say how HTTP clients reach a one-server environment.
+// These keys say how HTTP clients reach an environment on one server or in a cluster.
 const (
 	Domain         = "domain"
 	Publish        = "publish"
 	Web            = "web"
 	WebCheck       = "web.check"
+	TLSPrefix      = "tls."
 	TLSEmail       = "tls.email"
 	TLSACME        = "tls.acme"
 	TLSRoots       = "tls.acme.roots"
@@ -27,7 +28,7 @@ var serverProxyKeys = []Key{
 		Name:    Domain,
 		Type:    Words,
 		Example: "shop.example.org",
-		Does:    "The names at which the server has the application with HTTPS. Without one, it is HTTP.",
+		Does:    "The names at which visitors reach the application with HTTPS. Without one, a server uses HTTP.",
 	},
 	{
 		Name:    Publish,
@@ -44,7 +45,7 @@ var serverProxyKeys = []Key{
 		Name:    WebCheck,
 		Example: "/",
 		Does: "A page that a new container must answer without a server error before it gets visitors. " +
-			"`env add` writes `/`. It also works on a container engine, without `one-server`.",
+			"`env add` writes `/`. It also works on a container engine and in a cluster, without `one-server`.",
 	},
 	{
 		Name:    RoutePrefix + "<ADDRESS>",

@@ -9,6 +9,13 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
+// These keys describe how the Traefik of a swarm reaches an environment with a domain.
+const (
+	TraefikNetwork     = "swarm.traefik.network"
+	TraefikResolver    = "swarm.traefik.certresolver"
+	TraefikLabelPrefix = "swarm.traefik.label."
+)
+
 var swarm = Handler{
 	Name:       "swarm",
 	Does:       "Machines are services of a Docker Swarm.",
@@ -26,6 +33,21 @@ var swarm = Handler{
 			Example: "host",
 			Values:  []string{"none", "host"},
 			Does:    "`host`: the ports in `machine.ports` are open to every address, on the node that runs the machine.",
+		},
+		{
+			Name:    TraefikNetwork,
+			Example: "traefik-public",
+			Does:    "The overlay network in which Traefik reaches the environment's `domain`.",
+		},
+		{
+			Name:    TraefikResolver,
+			Example: "letsencrypt",
+			Does:    "The resolver with which Traefik gets the certificate. Without it, Traefik must already have one.",
+		},
+		{
+			Name:    TraefikLabelPrefix + "<NAME>",
+			Example: "VALUE",
+			Does:    "Another label for Traefik. `<router>` in its name stands for the router of the environment.",
 		},
 		{
 			Name:    "swarm.subnet",
