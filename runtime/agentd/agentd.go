@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -80,6 +81,10 @@ type Config struct {
 	Drain time.Duration
 	// EndsWithMachine makes a shutdown stop the instances, because the whole machine stops with the agent.
 	EndsWithMachine bool
+	// ReadinessPort is open while the programs of the machine are ready, unless it is 0. They keep running for
+	// StopDelay after it has closed.
+	ReadinessPort int
+	StopDelay     time.Duration
 	// Probes enables the probes of started instances (AU-4). ProbeEvery is the interval of probes that set none, and
 	// defaults to probe.Every.
 	Probes     bool
@@ -383,6 +388,12 @@ func (h *effectHandler) serve(ctx context.Context, recovered journal.Recovered) 
 		h.cfg.Log.Warn("prepare for live reload", "error", err)
 	}
 
+	if h.cfg.ReadinessPort != 0 {
+		h.readiness.address = ":" + strconv.Itoa(h.cfg.ReadinessPort)
+		h.readiness.stopDelay = h.cfg.StopDelay
+		defer h.showReadiness(false)
+	}
+
 	if h.cfg.EndsWithMachine {
 		h.wg.Go(func() { h.watchConflicts(work) })
 	}
@@ -432,7 +443,13 @@ func (h *effectHandler) drainOnCancel(ctx, work context.Context) {
 	}
 
 	h.cfg.Log.Info("shutdown requested")
-	h.loop.Post(agent.Stopping{Reason: h.cfg.stopReason(ctx)})
+
+	reason := h.cfg.stopReason(ctx)
+	if reason == message.Ended {
+		h.askToLeave(work)
+	}
+
+	h.loop.Post(agent.Stopping{Reason: reason})
 	timeout := time.NewTimer(h.cfg.Drain)
 	defer timeout.Stop()
 

@@ -34,8 +34,10 @@ type effectHandler struct {
 	machine    *journaledAgent
 	loop       *eventloop.Loop
 	bus        bus.Bus
-	outboxFull atomic.Bool        // whether the outbox of the bus has reached its limit
-	online     atomic.Bool        // whether the broker is connected
+	outboxFull atomic.Bool // whether the outbox of the bus has reached its limit
+	online     atomic.Bool // whether the broker is connected
+	mayLeave   atomic.Bool // whether the manager has answered askToLeave
+	readiness  readiness
 	blocked    atomic.Bool        // whether the broker refuses messages
 	stop       context.CancelFunc // stops the event loop
 	wg         sync.WaitGroup     // all goroutines of the agent
@@ -151,6 +153,10 @@ func (h *effectHandler) Record(steps []eventloop.Step) error {
 
 	h.machine.counts = h.machine.counts[:0]
 	h.balancer.Follow(h.machine.agent.LatestViews)
+
+	if h.cfg.EndsWithMachine {
+		h.showReadiness(h.machine.agent.IsServing())
+	}
 
 	if err := h.journal.Record(h.steps, h.earlyUpdate(steps)); err != nil {
 		return err

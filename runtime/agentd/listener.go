@@ -27,7 +27,7 @@ func (l listener) Lost(reason error) {
 
 // Delivered posts a message. Record acknowledges it as soon as the journal contains it (MS-74).
 func (l listener) Delivered(d bus.Delivery) {
-	if l.h.secrets.consumeMessage(d.Msg) || l.h.consumeUsageQuery(d.Msg) {
+	if l.h.secrets.consumeMessage(d.Msg) || l.h.consumeUsageQuery(d.Msg) || l.h.consumeLeaveAllow(d.Msg) {
 		d.Ack()
 		return
 	}

@@ -321,6 +321,10 @@ func (h *effectHandler) runWithTimeout(
 		limit = max(limit, supervisor.MinimumTimeout(c))
 	}
 
+	if r.Op == lifecycle.Stop {
+		h.readiness.awaitWithdrawal(ctx)
+	}
+
 	if r.Drained {
 		h.services.Drain(ctx, c)
 	}

@@ -307,11 +307,20 @@ func (l busListener) Lost(reason error) {
 	l.m.loop.Post(fsm.Lost{Reason: i18n.FromError(reason).String()})
 }
 
-// Delivered posts a received message to the state machine; it is acknowledged once its step is stored. Usage reports
-// and requests for secrets bypass the state machine, and stale heartbeats are dropped.
+// Delivered posts a received message to the state machine; it is acknowledged once its step is stored. Usage reports,
+// requests for secrets and requests to leave bypass the state machine, and stale heartbeats are dropped.
 func (l busListener) Delivered(d bus.Delivery) {
 	m := l.m
 	if m.usage.handleReport(d.Msg) {
+		d.Ack()
+		return
+	}
+
+	if _, ok := d.Msg.Body.(*message.LeaveRequest); ok {
+		select {
+		case m.leaveRequests <- d.Msg:
+		default: // The agent stops after a timeout.
+		}
 		d.Ack()
 		return
 	}

@@ -72,6 +72,9 @@ type Config struct {
 	// BeforeStop is called before an agent is asked to stop the process of an instance. It may take half a minute, and
 	// may be nil.
 	BeforeStop func(ctx context.Context, app, path string)
+	// BeforeLeave is called when a cluster is about to stop a machine, as on a drained node. It may take 15 seconds,
+	// and may be nil.
+	BeforeLeave func(ctx context.Context, app, machine string)
 	// BeforeStart is called before an agent is asked to start an instance. An error makes that start fail. It may be
 	// nil.
 	BeforeStart func(ctx context.Context, app, path string) error
@@ -140,6 +143,7 @@ type Manager struct {
 	backlog           backlog
 	held              heldMessages
 	usage             usageQueries
+	leaveRequests     chan *message.Envelope // see message.LeaveRequest
 	secretRequests    chan *message.Envelope // requests for secrets
 
 	stop     context.CancelFunc // cancels the goroutines that work waits for

@@ -114,6 +114,7 @@ func startManager(ctx context.Context, c Config, j *journal, restored fsm.Event)
 		views:            map[string]App{},
 		exportedVersions: map[string]uint64{},
 		exports:          make(chan exportBatch, 1),
+		leaveRequests:    make(chan *message.Envelope, maxLeaveRequests),
 		secretRequests:   make(chan *message.Envelope, maxSecretRequests),
 		backlog:          backlog{opened: c.Now().Truncate(time.Millisecond)},
 	}
@@ -244,6 +245,7 @@ func (m *Manager) startGoroutines() {
 
 	m.work.Go(func() { m.runExporter(ctx) })
 	m.work.Go(func() { m.serveSecrets(ctx) })
+	m.work.Go(func() { m.serveLeaveRequests(ctx) })
 }
 
 // reconcileTemplates repairs the effects of a crash: it registers stored templates that the state machine does not

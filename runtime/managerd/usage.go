@@ -37,17 +37,21 @@ type usageQuery struct {
 func (m *Manager) Usage(ctx context.Context, name string) api.Usage {
 	app, _ := m.App(name)
 	return m.usage.collect(ctx, app, func(to message.Target, corr string) error {
-		body := &message.UsageQuery{}
-		ids := message.NewIDs(corr, 0)
-		return m.bus.Publish(to, &message.Envelope{
-			ID:     ids.Next(),
-			Type:   body.Type(),
-			Time:   m.cfg.Now(),
-			Domain: m.cfg.Domain,
-			Corr:   corr,
-			Body:   body,
-			From:   message.From{Kind: message.FromManager, Epoch: corr, Seq: 1},
-		})
+		return m.publishTransient(to, corr, &message.UsageQuery{})
+	})
+}
+
+// publishTransient sends a message that the state machine does not know of. corr must be unique.
+func (m *Manager) publishTransient(to message.Target, corr string, body message.Body) error {
+	ids := message.NewIDs(corr, 0)
+	return m.bus.Publish(to, &message.Envelope{
+		ID:     ids.Next(),
+		Type:   body.Type(),
+		Time:   m.cfg.Now(),
+		Domain: m.cfg.Domain,
+		Corr:   corr,
+		Body:   body,
+		From:   message.From{Kind: message.FromManager, Epoch: corr, Seq: 1},
 	})
 }
 

@@ -64,7 +64,7 @@ func (b *UsageReport) codeFields(c *coder) {
 // Transient reports whether a message may be lost, so that brokers need not store it.
 func Transient(b Body) bool {
 	switch b.(type) {
-	case *UsageQuery, *UsageReport:
+	case *UsageQuery, *UsageReport, *LeaveRequest, *LeaveAllow:
 		return true
 	}
 	return false

@@ -52,13 +52,13 @@ var bodyConstructors = indexByType(
 	newEmptyBody[InstanceDrain], newEmptyBody[SecretGive], newEmptyBody[JobsDone],
 	newEmptyBody[InstanceWeight], newEmptyBody[ProbeQuery], newEmptyBody[FilesFetch],
 	newEmptyBody[ImportsSync], newEmptyBody[InstanceRestart],
-	newEmptyBody[UsageQuery],
+	newEmptyBody[UsageQuery], newEmptyBody[LeaveAllow],
 
 	newEmptyBody[AgentHeartbeat], newEmptyBody[AgentGoodbye], newEmptyBody[InstanceChanged],
 	newEmptyBody[InstanceRemoved], newEmptyBody[RequestResult], newEmptyBody[RecipeOutput],
 	newEmptyBody[Pong], newEmptyBody[BlobWant], newEmptyBody[LogsChunk],
 	newEmptyBody[ProbeEvent], newEmptyBody[ProbeReport], newEmptyBody[SecretWant],
-	newEmptyBody[ImportsSynced], newEmptyBody[UsageReport],
+	newEmptyBody[ImportsSynced], newEmptyBody[UsageReport], newEmptyBody[LeaveRequest],
 
 	newEmptyBody[ImportAdd], newEmptyBody[ImportRemove], newEmptyBody[ImportRequest],
 )

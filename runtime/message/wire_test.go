@@ -224,6 +224,8 @@ func samples() []Body {
 			Backends: []BackendCount{{"/vm 2/web", 9, 1}},
 			Pressure: Pressure{MilliCPULimit: 500, Queued: 3, HostCores: 4, HostMilliCPU: 1200},
 		},
+		&LeaveRequest{},
+		&LeaveAllow{},
 	}
 }
 

@@ -98,6 +98,8 @@ func allSettings() []setting {
 			defaultValue: "false",
 			help:         "a shutdown request stops the instances, because the machine ends",
 		},
+		{name: "readiness-port", help: "TCP port that is open while the programs are ready; needs ends-with-machine"},
+		{name: "stop-delay", help: "how long programs keep running after the readiness port has closed"},
 		{name: "run-as", help: "user that runs the recipes of an installer: script=app,puppet=root"},
 		{name: "probe-every", defaultValue: "10s", help: "time between two checks of a probe without its own"},
 		{
@@ -240,6 +242,8 @@ func (v values) toConfig() (agentd.Config, error) {
 		ProbeEvery:       r.parseDuration("probe-every"),
 		DeleteAnywhere:   r.parseBool("probe-delete-anywhere"),
 		EndsWithMachine:  r.parseBool("ends-with-machine"),
+		ReadinessPort:    int(r.parseNumber("readiness-port")),
+		StopDelay:        r.parseDuration("stop-delay"),
 	}
 
 	if r.parseChoice("cascade", "parent-only", "deepest-first") == "deepest-first" {

@@ -1,0 +1,133 @@
+package agentd
+
+import (
+	"context"
+	"crypto/rand"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/internal/retry"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// readiness shows a cluster whether the machine serves. It listens on a port for as long as that is the case, because
+// a probe that connects costs far less than one that runs a program. The zero value shows nothing.
+type readiness struct {
+	address   string // "" if no cluster probes the machine
+	stopDelay time.Duration
+
+	mu        sync.Mutex
+	isServing bool
+	listener  net.Listener
+	closedAt  time.Time
+}
+
+// set opens or closes the port. After an error, the next call tries again.
+func (r *readiness) set(isServing bool) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	r.isServing = isServing
+
+	if r.address == "" || isServing == (r.listener != nil) {
+		return nil
+	}
+
+	if !isServing {
+		err := r.listener.Close()
+		r.listener = nil
+		r.closedAt = time.Now()
+		return err
+	}
+
+	listener, err := net.Listen("tcp", r.address)
+	if err != nil {
+		return err
+	}
+
+	r.listener = listener
+	go closeEachConnection(listener)
+
+	return nil
+}
+
+// closeEachConnection accepts and closes connections until the listener is closed.
+func closeEachConnection(listener net.Listener) {
+	for {
+		conn, err := listener.Accept()
+		if err != nil {
+			return
+		}
+
+		_ = conn.Close() // The probe has already succeeded.
+	}
+}
+
+func (r *readiness) serves() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	return r.isServing
+}
+
+// awaitWithdrawal waits until the cluster has had the time to notice the closed port, and to send requests elsewhere.
+func (r *readiness) awaitWithdrawal(ctx context.Context) {
+	r.mu.Lock()
+	remaining := r.stopDelay - time.Since(r.closedAt)
+	r.mu.Unlock()
+
+	if remaining > 0 {
+		_ = retry.Sleep(ctx, remaining) // The recipe reports the cancellation.
+	}
+}
+
+// showReadiness tells the cluster whether the machine serves.
+func (h *effectHandler) showReadiness(isServing bool) {
+	if err := h.readiness.set(isServing); err != nil {
+		h.cfg.Log.Warn("answer the readiness probe", "error", err)
+	}
+}
+
+// leaveTimeout is how long a machine that has to stop waits for a message.LeaveAllow.
+const leaveTimeout = 20 * time.Second
+
+// askToLeave tells the manager that the machine is about to stop, and waits until requests no longer need it. It does
+// not wait for a manager that is away.
+func (h *effectHandler) askToLeave(ctx context.Context) {
+	if !h.readiness.serves() || !h.online.Load() {
+		return
+	}
+
+	from := message.From{Kind: message.FromAgent, App: h.cfg.App, Scope: h.cfg.Scope, Epoch: rand.Text(), Seq: 1}
+	ids := message.NewIDs(from.Epoch, 0)
+	body := &message.LeaveRequest{}
+
+	err := h.bus.Publish(message.Manager(h.cfg.App), &message.Envelope{
+		ID:     ids.Next(),
+		Type:   body.Type(),
+		Time:   time.Now(),
+		Domain: h.cfg.Domain,
+		From:   from,
+		Body:   body,
+	})
+	if err != nil {
+		h.cfg.Log.Warn("announce the stop of the machine", "error", err)
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
+	defer cancel()
+
+	retry.Until(ctx, func() bool { return h.mayLeave.Load() || !h.online.Load() })
+}
+
+// consumeLeaveAllow reports whether a message is the answer for which askToLeave waits.
+func (h *effectHandler) consumeLeaveAllow(m *message.Envelope) bool {
+	_, isAnswer := m.Body.(*message.LeaveAllow)
+	if isAnswer && m.From.Kind == message.FromManager {
+		h.mayLeave.Store(true)
+	}
+
+	return isAnswer
+}
