@@ -133,6 +133,7 @@ func (p *provider) Properties(m manager.Machine, _ []string) map[string]string {
 	platform.AddDescription(all, m.Properties)
 	removeDisallowedPorts(all)
 	addHostNames(all, plain, m.Path)
+	addReplicaNames(all, m)
 
 	if runsImage(plain) {
 		addProgram(all, plain)

@@ -7,6 +7,7 @@ package program
 import (
 	"encoding/base64"
 	"encoding/json"
+	"encoding/hex"
 	"fmt"
 	"strings"
 	"time"
@@ -23,6 +24,17 @@ const VariablePrefix = "ROBOCONF_PROGRAM_"
 
 // Variable returns the name of the machine's variable that holds the program of a component. See Encode.
 func Variable(component string) string { return fmt.Sprintf("%s%X", VariablePrefix, component) }
+
+// ComponentOf is the inverse of Variable. It returns "" for any other variable.
+func ComponentOf(variable string) string {
+	encoded, isProgram := strings.CutPrefix(variable, VariablePrefix)
+	component, err := hex.DecodeString(encoded)
+	if !isProgram || err != nil {
+		return ""
+	}
+
+	return string(component)
+}
 
 // PeersVariable names the variable of a machine that lists the machines that are created with it, separated by commas.
 const PeersVariable = "ROBOCONF_PEERS"

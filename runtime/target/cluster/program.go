@@ -29,6 +29,7 @@ const (
 // FromPlatform reports whether the platform adds a property, so that a handler does not report it as unknown.
 func FromPlatform(key string) bool {
 	return key == AgentsKey || key == target.ManagerAddress || key == NamesKey ||
+		key == ServiceKey || key == ReplicasKey ||
 		strings.HasPrefix(key, VariablePrefix) || strings.HasPrefix(key, programPrefix)
 }
 

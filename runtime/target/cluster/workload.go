@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math"
 	"net"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,6 +33,10 @@ const (
 	// AgentsKey lists the agents that the manager serves as PROCESSOR=DIGEST, where PROCESSOR is the output of uname
 	// -m.
 	AgentsKey = "engine.agents"
+	// ServiceKey names the machines that can answer the same requests. ReplicasKey names the machines that should be
+	// on different nodes. Without them, a machine has no replicas.
+	ServiceKey  = "engine.service"
+	ReplicasKey = "engine.replicas"
 	// VariablePrefix is the prefix of the keys that set environment variables, which recipes inherit.
 	VariablePrefix = "engine.env."
 )
@@ -63,6 +68,8 @@ type Workload struct {
 	Memory   int64             // like MilliCPU, in bytes
 	Labels   map[string]string // the user's labels
 	Names    []string          // see NamesKey
+	Service  string            // see ServiceKey
+	Replicas string            // see ReplicasKey
 	Program  *Program          // nil unless Image is the image of a component
 }
 
@@ -77,6 +84,8 @@ func WorkloadOf(s target.Spec) (w Workload, err error) {
 		Volumes:  targetkeys.VolumesOf(p),
 		Labels:   withoutPrefix(p, LabelPrefix),
 		Names:    targetkeys.Items(p[NamesKey]),
+		Service:  cmp.Or(p[ServiceKey], path.Base(s.Key.Scope)),
+		Replicas: cmp.Or(p[ReplicasKey], path.Base(s.Key.Scope)),
 	}
 
 	w.configureProgram(p, host, port)

@@ -39,13 +39,8 @@ func (h *Handler) Facts(ctx context.Context, s target.Spec) (f cluster.Facts, er
 			f.Kind = i18n.Join(", ", f.Kind, waiting.Text)
 		}
 
-		service, err := keptService(ctx, c, s.Key)
-		if service == nil && err == nil {
-			service = &kubeapi.Service{}
-			_, err = c.Get(ctx, set.Name, service)
-		}
-
-		if err == nil && (service.OwnedBy(set) || (isKeptService(service) && belongsTo(service, s))) {
+		service, err := storedService(ctx, c, s.Key, set)
+		if service != nil {
 			f.Endpoints = publicEndpoints(service, pod.Status.HostIP)
 			f.Access = accessAdvice(service, pod.Status.HostIP, c.Namespace)
 		}

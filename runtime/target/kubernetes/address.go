@@ -1,18 +1,22 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// A load balancer and a chosen node port last as long as their Service. So a machine that is destroyed leaves such a
-// Service behind without an owner, which is called a kept Service. Each later machine with the same instance path takes
-// it over, under its original name.
+// The replicas of a service share one Service, which selects those that are ready. A load balancer and a chosen node
+// port last as long as their Service, so it has no owner, and is called a kept Service. Each new machine takes it over.
+//
+// Earlier releases gave each machine a Service of its own. If that has a public address, it becomes a kept Service when
+// its machine is destroyed, and the later machines with the same instance path continue to use it.
 
-// labelPath marks a kept Service. Its value is the same for all machines of an instance path.
+// labelPath marks a kept Service. Its value is that of labelService, or a pathToken.
 const labelPath = "rbc.path"
 
 // pathToken returns a token that is the same for all generations of a machine.
@@ -78,34 +82,140 @@ func keptService(ctx context.Context, c *kubeapi.Client, k target.Key) (*kubeapi
 	return nil, err
 }
 
-// loadKeptService looks up the Service that an earlier machine has left, and stores it in b.keptService.
-func (b *blueprint) loadKeptService(ctx context.Context, c *kubeapi.Client) (err error) {
-	b.keptService, err = keptService(ctx, c, b.spec.Key)
-	return err
-}
-
-// predictKeptService is like loadKeptService, for a plan in which the previous machine may still exist.
-func (b *blueprint) predictKeptService(ctx context.Context, c *kubeapi.Client) error {
-	err := b.loadKeptService(ctx, c)
-	if err == nil && b.keptService == nil && b.spec.ID != "" {
-		b.keptService, err = serviceToKeep(ctx, c, b.spec, b.spec.ID)
+// sharedService returns the Service of the pods that have a value of labelService, or nil if there is none.
+func sharedService(ctx context.Context, c *kubeapi.Client, token string) (*kubeapi.Service, error) {
+	all, err := kubeapi.List[kubeapi.Service](ctx, c, kubeapi.Selector{Labels: labelPath + "=" + token})
+	if at := slices.IndexFunc(all, func(s kubeapi.Service) bool { return !s.Deleted() }); at >= 0 {
+		return &all[at], err
 	}
-	return err
+
+	return nil, err
 }
 
-// takeOverKeptService points the kept Service to the machine, or removes it if the machine has no ports. An apply
-// preserves the fields that it has never set, such as chosen node ports (Kubernetes documentation, "Server-Side
-// Apply").
-func (b *blueprint) takeOverKeptService(ctx context.Context, c *kubeapi.Client) error {
-	if err := b.loadKeptService(ctx, c); err != nil || b.keptService == nil || belongsTo(b.keptService, b.spec) {
+// storedService returns the Service through which the pod of a StatefulSet is reached, or nil if there is none.
+func storedService(
+	ctx context.Context, c *kubeapi.Client, k target.Key, set *kubeapi.StatefulSet,
+) (*kubeapi.Service, error) {
+	if kept, err := keptService(ctx, c, k); kept != nil || err != nil {
+		return kept, err
+	}
+
+	if token := set.Spec.Template.Meta.Labels[labelService]; token != "" {
+		return sharedService(ctx, c, token)
+	}
+
+	own := &kubeapi.Service{}
+	if found, err := c.Get(ctx, set.Name, own); !found || !own.OwnedBy(set) {
+		return nil, err
+	}
+
+	return own, nil
+}
+
+// loadService finds out which Service the machine has, or gets. set is its stored StatefulSet, or nil in a plan.
+func (b *blueprint) loadService(ctx context.Context, c *kubeapi.Client, set *kubeapi.StatefulSet) (err error) {
+	b.hasOwnService = set != nil && set.Spec.Template.Meta.Labels[labelService] == ""
+	b.keptService, err = keptService(ctx, c, b.spec.Key)
+
+	mayHaveService := len(b.Ports) > 0 || b.spec.Key.Gen > 1
+	if err != nil || b.keptService != nil || b.hasOwnService || !mayHaveService {
 		return err
 	}
 
-	if service := b.service(); service != nil {
-		return c.Apply(ctx, service)
+	b.keptService, err = sharedService(ctx, c, b.serviceKey().Token())
+	if err != nil || b.keptService != nil || len(b.Ports) == 0 {
+		return err
 	}
 
-	return c.Delete(ctx, b.keptService)
+	// Another environment of the application may be in the same namespace.
+	var other kubeapi.Service
+	found, err := c.Get(ctx, b.plainServiceName(), &other)
+	wasJustCreated := other.Labels[labelPath] == b.serviceKey().Token() && !other.Deleted()
+	b.isPlainNameTaken = found && !wasJustCreated
+
+	return err
+}
+
+// predictService is like loadService, for a plan in which the previous machine may still exist.
+func (b *blueprint) predictService(ctx context.Context, c *kubeapi.Client) error {
+	if err := b.loadService(ctx, c, nil); err != nil || b.spec.ID == "" {
+		return err
+	}
+
+	previous, err := serviceToKeep(ctx, c, b.spec, b.spec.ID)
+	b.keptService = cmp.Or(previous, b.keptService)
+
+	return err
+}
+
+// plainServiceName returns the name that users expect for the Service of the machine, such as shop-web.
+func (b *blueprint) plainServiceName() string {
+	if name := strings.ToLower(b.spec.Key.App + "-" + b.Service); isServiceName(name) {
+		return name
+	}
+
+	return nameOf(b.serviceKey())
+}
+
+// serviceName returns the name of the Service of the machine, after loadService.
+func (b *blueprint) serviceName() string {
+	switch {
+	case b.keptService != nil:
+		return b.keptService.Name
+	case b.hasOwnService:
+		return nameOf(b.spec.Key)
+	case b.isPlainNameTaken:
+		return nameOf(b.serviceKey())
+	}
+
+	return b.plainServiceName()
+}
+
+// serviceWith returns the Service of the machine with the given ports, after loadService.
+func (b *blueprint) serviceWith(ports []kubeapi.ServicePort) *kubeapi.Service {
+	service := &kubeapi.Service{
+		Meta: b.metaFor(b.serviceName(), b.spec),
+		Spec: kubeapi.ServiceSpec{Type: b.serviceType, Selector: b.selector(), Ports: ports},
+	}
+
+	if !b.hasOwnService {
+		service.Labels[labelPath] = b.serviceKey().Token()
+		service.Spec.Selector = map[string]string{labelService: b.serviceKey().Token()}
+	}
+
+	if b.keptService != nil {
+		service.Labels[labelPath] = cmp.Or(b.keptService.Labels[labelPath], pathToken(b.spec.Key))
+	}
+
+	return service
+}
+
+// takeOverKeptService creates the kept Service, gives it the ports of the machine, or removes it if the machine has
+// none. An apply preserves the fields that it has never set, such as chosen node ports (Kubernetes documentation,
+// "Server-Side Apply").
+func (b *blueprint) takeOverKeptService(ctx context.Context, c *kubeapi.Client, set *kubeapi.StatefulSet) error {
+	if err := b.loadService(ctx, c, set); err != nil || b.spec.SurgeOf != "" {
+		return err
+	}
+
+	service := b.service()
+	switch {
+	case b.keptService != nil && belongsTo(b.keptService, b.spec):
+		return nil
+	case service != nil && isKeptService(service):
+		return c.Apply(ctx, service)
+	case b.keptService != nil:
+		return c.Delete(ctx, b.keptService)
+	}
+
+	return nil
+}
+
+// selects reports whether an object is a kept Service that selects the pods of one of the StatefulSets.
+func (w workloads) selects(o kubeapi.Object) bool {
+	return isKeptService(o) && slices.ContainsFunc(w.sets, func(set kubeapi.StatefulSet) bool {
+		return set.Spec.Template.Meta.Labels[labelService] == o.Metadata().Labels[labelPath]
+	})
 }
 
 // ReleaseAddresses removes the kept Services of a domain whose paths are not wanted any more.
@@ -116,12 +226,19 @@ func (h *Handler) ReleaseAddresses(
 	marked := kubeapi.Selector{Labels: domainSelector(domain).Labels + "," + labelPath}
 	err := h.withClient("list the leftovers", target.Spec{Properties: properties}, func(c *kubeapi.Client) (err error) {
 		kept, err = kubeapi.List[kubeapi.Service](ctx, c, marked)
+		if err != nil || len(kept) == 0 {
+			return err
+		}
+
+		sets, err := kubeapi.List[kubeapi.StatefulSet](ctx, c, domainSelector(domain))
+		kept = slices.DeleteFunc(kept, func(s kubeapi.Service) bool { return workloads{sets: sets}.selects(&s) })
+
 		return err
 	})
 
 	for _, s := range kept {
 		if k, ours := machineKeyOf(domain, &s); err == nil && ours && !wanted(k) {
-			err = h.Remove(ctx, properties, target.Leftover{Key: k, Kind: "service", ID: s.Name})
+			err = h.Remove(ctx, properties, target.Leftover{Key: k, Kind: kindService, ID: s.Name})
 		}
 	}
 

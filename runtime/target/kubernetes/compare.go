@@ -27,7 +27,7 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 	err := h.withStatefulSet(ctx, "compare the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
 		b, err := newBlueprint(s)
 		if err == nil {
-			err = b.loadKeptService(ctx, c)
+			err = b.loadService(ctx, c, set)
 		}
 
 		if err != nil {
@@ -157,7 +157,7 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 	return h.withStatefulSet(ctx, "label the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
 		b, err := newBlueprint(s)
 		if err == nil {
-			err = b.loadKeptService(ctx, c)
+			err = b.loadService(ctx, c, set)
 		}
 
 		if err != nil {

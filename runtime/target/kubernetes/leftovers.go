@@ -31,12 +31,15 @@ func newLeftoverKind[T interface{ Resource() kubeapi.Resource }, P interface {
 	return leftoverKind{name, func() kubeapi.Object { return P(new(T)) }, list}
 }
 
-const kindVolume = "volume"
+const (
+	kindService = "service"
+	kindVolume  = "volume"
+)
 
 // leftoverKinds returns the kinds in the order of their removal.
 func leftoverKinds() []leftoverKind {
 	return []leftoverKind{
-		newLeftoverKind[kubeapi.Pod]("pod"), newLeftoverKind[kubeapi.Service]("service"),
+		newLeftoverKind[kubeapi.Pod]("pod"), newLeftoverKind[kubeapi.Service](kindService),
 		newLeftoverKind[kubeapi.Secret]("secret"),
 		newLeftoverKind[kubeapi.PersistentVolumeClaim](kindVolume),
 	}
@@ -66,6 +69,7 @@ func (h *Handler) Leftovers(
 ) (all []target.Leftover, err error) {
 	err = h.withClient("list the leftovers", target.Spec{Properties: properties}, func(c *kubeapi.Client) error {
 		var found []target.Leftover
+		var services []kubeapi.Object
 		for _, kind := range leftoverKinds() {
 			objects, err := kind.list(ctx, c, domainSelector(domain))
 			if err != nil {
@@ -73,6 +77,10 @@ func (h *Handler) Leftovers(
 			}
 
 			for _, o := range objects {
+				if isKeptService(o) {
+					services = append(services, o)
+				}
+
 				if k, ours := machineKeyOf(domain, o); ours {
 					found = append(found, target.Leftover{
 						Key:     k,
@@ -89,8 +97,10 @@ func (h *Handler) Leftovers(
 		// The workloads are read last and without a selector, so that new and unlabelled ones count too.
 		sets, err := kubeapi.List[kubeapi.StatefulSet](ctx, c, kubeapi.Selector{})
 		if err == nil {
+			w := workloads{sets: sets}
 			all = slices.DeleteFunc(found, func(l target.Leftover) bool {
-				return workloads{sets: sets}.holderOf(l) != nil
+				isSelecting := func(o kubeapi.Object) bool { return o.Metadata().Name == l.ID && w.selects(o) }
+				return w.holderOf(l) != nil || (l.Kind == kindService && slices.ContainsFunc(services, isSelecting))
 			})
 		}
 
@@ -130,6 +140,10 @@ func (h *Handler) Remove(ctx context.Context, properties map[string]string, l ta
 
 		if set := w.holderOf(l); set != nil {
 			return busyError("the %s needs it", kindAndName(set))
+		}
+
+		if w.selects(o) {
+			return busyError("another replica needs it")
 		}
 
 		return c.Delete(ctx, o)

@@ -113,7 +113,7 @@ func (b *blueprint) ensureObject(ctx context.Context, c *kubeapi.Client, o kubea
 
 // ensureDependents creates the Secret and the Services of a StatefulSet, if they are missing.
 func (b *blueprint) ensureDependents(ctx context.Context, c *kubeapi.Client, set *kubeapi.StatefulSet) error {
-	if err := b.takeOverKeptService(ctx, c); err != nil {
+	if err := b.takeOverKeptService(ctx, c, set); err != nil {
 		return err
 	}
 
@@ -139,6 +139,10 @@ func (b *blueprint) ensureDependents(ctx context.Context, c *kubeapi.Client, set
 		if err := c.Apply(ctx, o); err != nil {
 			return err
 		}
+	}
+
+	if err := b.ensureBudget(ctx, c, set); err != nil {
+		return err
 	}
 
 	for _, k := range b.nameKeys() {

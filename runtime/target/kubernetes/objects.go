@@ -117,8 +117,12 @@ func (o options) applyPlacement(pod *kubeapi.PodSpec) {
 type blueprint struct {
 	options
 	cluster.Workload
-	spec        target.Spec
-	keptService *kubeapi.Service // left by an earlier machine; nil for none
+	spec target.Spec
+
+	// loadService sets these fields.
+	keptService      *kubeapi.Service // nil if there is none yet
+	hasOwnService    bool             // An earlier release has created the machine.
+	isPlainNameTaken bool
 }
 
 // newBlueprint parses the properties of a machine, and returns the blueprint of its objects.
@@ -133,7 +137,7 @@ func newBlueprint(s target.Spec) (*blueprint, error) {
 	s.Properties = maps.Clone(s.Properties)
 	delete(s.Properties, cluster.VariablePrefix+program.PeersVariable)
 	w, err := cluster.WorkloadOf(s)
-	b := &blueprint{readOptions(r), w, s, nil}
+	b := &blueprint{options: readOptions(r), Workload: w, spec: s}
 
 	return b, cmp.Or(r.Err("", ""), err)
 }
@@ -168,6 +172,8 @@ func (b *blueprint) statefulSet() *kubeapi.StatefulSet {
 	for _, k := range b.nameKeys() {
 		t.Meta.Labels[nameLabel(k)] = "true"
 	}
+
+	b.addAvailability(&t)
 
 	if b.Program != nil {
 		b.adaptToProgram(&t)
@@ -230,11 +236,12 @@ func (b *blueprint) podSpec() kubeapi.PodSpec {
 }
 
 func (b *blueprint) secret() *kubeapi.Secret {
-	return &kubeapi.Secret{Meta: b.meta(), Data: map[string][]byte{path.Base(cluster.SettingsFile): []byte(b.Settings)}}
+	settings := []byte(b.Settings + b.readinessSettings())
+	return &kubeapi.Secret{Meta: b.meta(), Data: map[string][]byte{path.Base(cluster.SettingsFile): settings}}
 }
 
-// service returns the Service of the machine, or nil if it has no ports. A port that the model binds to loopback is
-// never made public.
+// service returns the Service of the machine, or nil if it has no ports or is a temporary replica. A port that the
+// model binds to loopback is never made public.
 func (b *blueprint) service() *kubeapi.Service {
 	var ports []kubeapi.ServicePort
 	for _, p := range b.Ports {
@@ -254,24 +261,11 @@ func (b *blueprint) service() *kubeapi.Service {
 		}
 	}
 
-	if ports == nil {
+	if ports == nil || b.spec.SurgeOf != "" {
 		return nil
 	}
 
-	spec := kubeapi.ServiceSpec{Type: b.serviceType, Selector: b.selector(), Ports: ports}
-	meta := b.metaFor(b.serviceName(), b.spec)
-	if b.keptService != nil {
-		meta.Labels[labelPath] = pathToken(b.spec.Key)
-	}
-
-	return &kubeapi.Service{Meta: meta, Spec: spec}
-}
-
-func (b *blueprint) serviceName() string {
-	if b.keptService != nil {
-		return b.keptService.Name
-	}
-	return nameOf(b.spec.Key)
+	return b.serviceWith(ports)
 }
 
 // dependents returns the objects that the StatefulSet owns, unless they are kept.

@@ -153,7 +153,7 @@ func (r *review) run(ctx context.Context, machines []target.Spec, manager []kube
 	for _, s := range machines {
 		if b, err := newBlueprint(s); err != nil {
 			r.block(s.Key.Scope, "%s", reasonOf(err))
-		} else if err := b.predictKeptService(ctx, r.client); err != nil {
+		} else if err := b.predictService(ctx, r.client); err != nil {
 			return err
 		} else {
 			r.addObjects(s.Key.Scope, b, append([]kubeapi.Object{b.statefulSet()}, b.auxiliaryObjects()...))
@@ -267,12 +267,18 @@ func (r *review) noteCreatedObjects() {
 // ports.
 func (r *review) checkPorts() {
 	fixed := map[int]string{}
+	seen := map[string]bool{}
 	for _, it := range r.items {
 		service, ok := it.object.(*kubeapi.Service)
 		if !ok || it.machine == nil || service.Name != it.machine.serviceName() { // the other Services are for names
 			continue
 		}
 
+		if seen[service.Name] { // Replicas share their Service.
+			continue
+		}
+
+		seen[service.Name] = true
 		s := it.machine.service()
 		switch s.Spec.Type {
 		case clusterIP:

@@ -10,6 +10,9 @@ import (
 // RBACGroup is the API group of roles and their bindings.
 const RBACGroup = "rbac.authorization.k8s.io"
 
+// NetworkingGroup is the API group of Ingresses and their classes.
+const NetworkingGroup = "networking.k8s.io"
+
 // Object is a pointer to an object of the API. The types have the fields of k8s.io/api that Roboconf uses.
 type Object interface {
 	Resource() Resource

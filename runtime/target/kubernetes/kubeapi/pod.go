@@ -31,6 +31,7 @@ type PodSpec struct {
 	EnableServiceLinks            *bool             `json:"enableServiceLinks,omitempty"`
 	TerminationGracePeriodSeconds int               `json:"terminationGracePeriodSeconds,omitempty"`
 	SecurityContext               SecurityContext   `json:"securityContext,omitzero"`
+	Tolerations                   []Toleration      `json:"tolerations,omitempty"`
 	PriorityClassName             string            `json:"priorityClassName,omitempty"`
 }
 
@@ -41,7 +42,8 @@ type Affinity struct {
 
 // AntiAffinity keeps a pod away from others.
 type AntiAffinity struct {
-	Required []AffinityTerm `json:"requiredDuringSchedulingIgnoredDuringExecution,omitempty"`
+	Preferred []WeightedTerm `json:"preferredDuringSchedulingIgnoredDuringExecution,omitempty"`
+	Required  []AffinityTerm `json:"requiredDuringSchedulingIgnoredDuringExecution,omitempty"`
 }
 
 // AffinityTerm selects pods, and the label that their nodes share.
@@ -61,6 +63,7 @@ type Container struct {
 	Resources                Resources       `json:"resources,omitzero"`
 	VolumeMounts             []Mount         `json:"volumeMounts,omitempty"`
 	SecurityContext          SecurityContext `json:"securityContext,omitzero"`
+	ReadinessProbe           *Probe          `json:"readinessProbe,omitempty"`
 	TerminationMessagePolicy string          `json:"terminationMessagePolicy,omitempty"`
 }
 

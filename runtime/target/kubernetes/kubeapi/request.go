@@ -212,6 +212,15 @@ func (c *Client) Apply(ctx context.Context, o Object) error {
 	return c.sendAndDecode(ctx, applyRequest(o), o)
 }
 
+// ApplyAs is like Apply for an object that several parties maintain. The items that the others have added to its lists,
+// such as their owner references, stay (Kubernetes documentation, "Server-Side Apply").
+func (c *Client) ApplyAs(ctx context.Context, party string, o Object) error {
+	r := applyRequest(o)
+	r.query.Set("fieldManager", fieldManager+"-"+party)
+
+	return c.sendAndDecode(ctx, r, o)
+}
+
 // DryRun is like Apply, but stores nothing. For a pod it is like Create, because the Role does not allow patching pods.
 func (c *Client) DryRun(ctx context.Context, o Object) error {
 	r := applyRequest(o)

@@ -3,15 +3,33 @@ package kubeapi
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"sync"
 )
 
+func rule(group, resources, verbs string) Rule {
+	return Rule{APIGroups: []string{group}, Resources: strings.Fields(resources), Verbs: strings.Fields(verbs)}
+}
+
+// BudgetRules returns the permissions for disruption budgets, without which machines still work.
+func BudgetRules() []Rule {
+	return []Rule{rule("policy", "poddisruptionbudgets", "get list create patch delete")}
+}
+
+// IngressRules returns the permissions that only an environment with a domain needs.
+func IngressRules() []Rule {
+	return []Rule{
+		rule("apps", "deployments", "get list create patch delete"),
+		rule(NetworkingGroup, "ingresses", "get list create patch delete"),
+	}
+}
+
+// OptionalRules returns the permissions beyond Rules that some features need. A Role from an earlier release lacks them.
+func OptionalRules() []Rule { return slices.Concat(BudgetRules(), IngressRules()) }
+
 // Rules returns the permissions that the handler needs in its namespace.
 func Rules() []Rule {
-	rule := func(group, resources, verbs string) Rule {
-		return Rule{APIGroups: []string{group}, Resources: strings.Fields(resources), Verbs: strings.Fields(verbs)}
-	}
 	return []Rule{
 		rule("apps", "statefulsets", "get list create patch delete"),
 		rule("", "secrets services persistentvolumeclaims", "get list create patch delete"),

@@ -134,8 +134,13 @@ func (p *Pod) mayGrant(ctx context.Context) (bool, error) {
 
 // applyAccount applies the objects of the account, except for objects that an administrator has created.
 func (p *Pod) applyAccount(ctx context.Context) error {
+	optional, err := p.grantableRules(ctx)
+	if err != nil {
+		return err
+	}
+
 	stored := p.accountObjects(kubeapi.Meta{})
-	for i, o := range p.accountObjects(p.meta()) {
+	for i, o := range p.accountObjects(p.meta(), optional...) {
 		found, err := p.api.Get(ctx, p.objectName(), stored[i])
 		if err == nil && (!found || p.owns(stored[i])) {
 			err = p.api.Apply(ctx, o)
@@ -147,6 +152,23 @@ func (p *Pod) applyAccount(ctx context.Context) error {
 	}
 
 	return nil
+}
+
+// grantableRules returns the optional rules that the user has. Kubernetes refuses a Role with any other permission.
+func (p *Pod) grantableRules(ctx context.Context) ([]kubeapi.Rule, error) {
+	var rules []kubeapi.Rule
+	for _, rule := range kubeapi.OptionalRules() {
+		denied, err := p.api.Denied(ctx, []kubeapi.Rule{rule})
+		if err != nil {
+			return nil, err
+		}
+
+		if len(denied) == 0 {
+			rules = append(rules, rule)
+		}
+	}
+
+	return rules, nil
 }
 
 // errNoAccount means that neither the user nor an administrator provides the account.

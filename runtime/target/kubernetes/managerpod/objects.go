@@ -62,11 +62,12 @@ func (p *Pod) meta() kubeapi.Meta {
 // owns reports whether a push has created an object for this manager.
 func (p *Pod) owns(o kubeapi.Object) bool { return o.Metadata().Labels[ownerLabel] == p.Domain }
 
-// accountObjects returns the service account of the manager, its Role and their binding.
-func (p *Pod) accountObjects(meta kubeapi.Meta) []kubeapi.Object {
+// accountObjects returns the service account of the manager, its Role and their binding. The Role has the optional rules
+// besides kubeapi.Rules.
+func (p *Pod) accountObjects(meta kubeapi.Meta, optional ...kubeapi.Rule) []kubeapi.Object {
 	return []kubeapi.Object{
 		&kubeapi.ServiceAccount{Meta: meta},
-		&kubeapi.Role{Meta: meta, Rules: kubeapi.Rules()},
+		&kubeapi.Role{Meta: meta, Rules: append(kubeapi.Rules(), optional...)},
 		&kubeapi.RoleBinding{
 			Meta:     meta,
 			RoleRef:  kubeapi.Subject{APIGroup: kubeapi.RBACGroup, Kind: "Role", Name: p.objectName()},
@@ -93,7 +94,8 @@ func (p *Pod) Role() (string, error) {
 
 	out := yaml.NewEncoder(&text)
 	out.SetIndent(2)
-	for _, o := range p.accountObjects(kubeapi.Meta{Name: p.objectName(), Namespace: p.api.Namespace}) {
+	meta := kubeapi.Meta{Name: p.objectName(), Namespace: p.api.Namespace}
+	for _, o := range p.accountObjects(meta, kubeapi.OptionalRules()...) {
 		var document yaml.Node
 		if err := yaml.Unmarshal(kubeapi.Manifest(o), &document); err != nil {
 			return "", err
