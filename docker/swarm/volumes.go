@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
 // A volume belongs to one node, and the swarm does not know which: a task on another node would get an empty volume. So
@@ -45,7 +46,7 @@ var lockScript string
 
 // volumeName returns the name of a volume of the machine. The name is the same for each deployment of an environment;
 // see target.Spec.Owns.
-func (s settings) volumeName(v targetkeys.Volume) string {
+func (s settings) volumeName(v cluster.Volume) string {
 	owner := cmp.Or(s.spec.Origin.Environment, s.spec.Key.Domain)
 	return target.Key{Domain: owner, App: s.spec.Key.App, Scope: s.spec.Key.Scope + "/" + v.Name}.Name(maxNameLength)
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/roboconf/workbench/model"
 )
 
 var (
@@ -29,6 +31,13 @@ func (v Volume) NamedForPlainFiles() bool {
 	}
 
 	return endsInPlainFileWord(source) || endsInPlainFileWord(target)
+}
+
+// HoldsPlainFiles reports whether a volume of a machine has a name for plain files, or whether the machine has its
+// folder in LabelSharedData.
+func HoldsPlainFiles(machine map[string]string, v Volume) bool {
+	declared := Items(machine[model.DockerLabelPrefix+LabelSharedData])
+	return v.NamedForPlainFiles() || slices.Contains(declared, v.Target)
 }
 
 func wordsOf(name string) []string {

@@ -37,6 +37,7 @@ func (s *Running) Manage(ctx context.Context) error {
 	if s.Current().Environment != "" {
 		work.Go(func() { s.runRelabelLoop(within) })
 		work.Go(func() { s.releaseAddresses(within) })
+		work.Go(func() { s.labelVolumes(within) })
 		work.Go(func() { s.runScheduledBackups(within) })
 	}
 

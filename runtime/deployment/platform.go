@@ -269,6 +269,9 @@ func (s *Running) defineTargets(ctx context.Context, p Plan, mayExist bool) (ids
 		if len(t.Images) > 0 && f.runsImages() {
 			properties[platform.VariablePrefix+program.PeersVariable] = peers[c.Name]
 		}
+		if len(t.Images) > 0 && f.Platform().Restarts {
+			platform.AddVolumeUsers(properties, t)
+		}
 
 		id, failed := s.defineTarget(ctx, c.Name, properties, mayExist)
 		if err = errors.Join(err, failed); failed == nil {

@@ -191,6 +191,7 @@ func (p *planner) volumeProperties(
 		described := platform.ModelKeys(platform.ModelProperties(t.App.Graph, t.Targets, m.Component))
 		maps.Copy(described, m.Properties)
 		maps.DeleteFunc(described, func(key, _ string) bool { return strings.HasPrefix(key, platform.VariablePrefix) })
+		platform.AddVolumeUsers(described, t)
 		m.Properties = described
 	}
 

@@ -49,6 +49,7 @@ type Capabilities struct {
 	Relabeler     target.Relabeler
 	Cleaner       target.Cleaner
 	VolumeKeeper  target.VolumeKeeper
+	VolumeLabeler VolumeLabeler
 	BackupHandler target.BackupHandler
 	Priced        target.Priced
 	AddressKeeper AddressKeeper
@@ -97,6 +98,7 @@ func CapabilitiesOf(provider Provider) Capabilities {
 	c.Relabeler, _ = handler.(target.Relabeler)
 	c.Cleaner, _ = handler.(target.Cleaner)
 	c.VolumeKeeper, _ = handler.(target.VolumeKeeper)
+	c.VolumeLabeler, _ = handler.(VolumeLabeler)
 	c.BackupHandler, _ = handler.(target.BackupHandler)
 	c.Priced, _ = handler.(target.Priced)
 	c.AddressKeeper, _ = handler.(AddressKeeper)

@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -52,4 +53,44 @@ func WritableVolumes(properties map[string]string) []image.Volume {
 	}
 
 	return volumes
+}
+
+// volumeUsersPrefix is followed by the name of a named volume. The value lists the machines of the model that mount it.
+// It is not a setting of a container, so a change replaces nothing.
+const volumeUsersPrefix = "model.volume-users."
+
+// AddVolumeUsers adds to the properties of a machine which machines of an application mount each named volume. A cluster
+// needs that to place them.
+func AddVolumeUsers(properties map[string]string, t *template.Template) {
+	users := map[string][]string{}
+	for m := range Machines(t.App) {
+		described, _ := Described(t.App.Graph, m, t.Targets)
+		for _, v := range image.Mounts(described) {
+			if v.Kind == image.Named {
+				users[v.Source] = append(users[v.Source], m.Path)
+			}
+		}
+	}
+
+	for name, paths := range users {
+		properties[volumeUsersPrefix+name] = strings.Join(paths, ", ")
+	}
+}
+
+// VolumeUsersIn returns what AddVolumeUsers has added to properties, by the name of the volume.
+func VolumeUsersIn(properties map[string]string) map[string][]string {
+	users := map[string][]string{}
+	for key, paths := range properties {
+		if name, found := strings.CutPrefix(key, volumeUsersPrefix); found {
+			users[name] = targetkeys.Items(paths)
+		}
+	}
+
+	return users
+}
+
+// VolumeLabeler is a handler whose volumes from an earlier release do not say which volume of the model they hold.
+type VolumeLabeler interface {
+	// LabelVolumes records that on the existing volumes of a machine. It creates nothing.
+	LabelVolumes(ctx context.Context, machine target.Spec) error
 }

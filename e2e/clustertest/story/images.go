@@ -90,9 +90,9 @@ func Images(t *testing.T, c Cluster, f ImageFacts) {
 		t.Errorf("the pulled image has no digest: %s", all)
 	}
 
-	s.Edit(t, storeRecipe, "data:/data", "data:/data:ro")
+	s.Edit(t, storeRecipe, "data:/data", "data:/data:subpath=rows")
 	s.Fails(t, storeRecipe+":2: the key volumes mounts", "push", "--yes")
-	s.Edit(t, storeRecipe, "data:/data:ro", "data:/data, ./front:/front")
+	s.Edit(t, storeRecipe, "data:/data:subpath=rows", "data:/data, ./front:/front")
 	s.Edit(t, storeDockerfile, "first", "second")
 	s.askForIsolation(t)
 	s.Run(t, "outside of volumes is lost with /store", "push", "--plan")

@@ -289,6 +289,16 @@ type Volume struct {
 	GB           int
 }
 
+// VolumeSizeIn returns the size in GB that properties give to the volume with a name.
+func VolumeSizeIn(p map[string]string, name string) int {
+	gb, err := ParseVolumeSize(p["machine.volume-size."+name])
+	if err != nil {
+		return defaultVolumeSize
+	}
+
+	return gb
+}
+
 // VolumesOf returns the valid volumes in the property machine.volumes, with their sizes.
 func VolumesOf(p map[string]string) (list []Volume) {
 	for _, item := range Items(p["machine.volumes"]) {
@@ -297,12 +307,7 @@ func VolumesOf(p map[string]string) (list []Volume) {
 			continue
 		}
 
-		gb, err := ParseVolumeSize(p["machine.volume-size."+name])
-		if err != nil {
-			gb = defaultVolumeSize
-		}
-
-		list = append(list, Volume{name, folder, gb})
+		list = append(list, Volume{name, folder, VolumeSizeIn(p, name)})
 	}
 
 	return list

@@ -83,6 +83,12 @@ var kubernetes = Handler{
 			Does:    "The storage class of new volumes. Without it, the default of the cluster.",
 		},
 		{
+			Name:    "kubernetes.shared-storage-class",
+			Example: "nfs",
+			Does: "A storage class with ReadWriteMany, for new volumes of plain files such as uploads. " +
+				"Without it, the users of a volume run on one node.",
+		},
+		{
 			Name:    "kubernetes.pull-secret",
 			Type:    Words,
 			Example: "registry",
@@ -144,6 +150,7 @@ func checkKubernetes(c *checker) {
 
 	objects := []string{
 		"kubernetes.storage-class", "kubernetes.manager.storage-class", "kubernetes.pull-secret", IngressClass, TLSSecret,
+		"kubernetes.shared-storage-class",
 	}
 	for _, key := range objects {
 		if slices.ContainsFunc(Items(c.value(key)),

@@ -89,6 +89,6 @@ func findHostAddress(hosts, name string) string {
 // Volume is a volume that must be filled from the image, because its engine does not do that for new volumes as Docker
 // does.
 type Volume struct {
-	Folder string `json:"folder"` // the folder in the image
-	Copy   string `json:"copy"`   // the path on the volume; it is left alone if it exists
+	Folder string `json:"folder"` // the folder in the image; "" to copy nothing
+	Copy   string `json:"copy"`   // the path on the volume; it is left alone if it has files
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 )
@@ -73,7 +74,52 @@ func TestVolumeIsFilledOnce(t *testing.T) {
 		t.Errorf("the folder is %v, %v", info, err)
 	}
 
-	if left, _ := os.ReadDir(disk); len(left) != 2 {
-		t.Errorf("the disk has %v", left)
+	if left, _ := filepath.Glob(filepath.Join(disk, "*.[pc]*")); left != nil {
+		t.Errorf("the disk still has %v", left)
+	}
+}
+
+func TestAnEmptyVolumeIsFilledInPlaceByItsNextUser(t *testing.T) {
+	image := t.TempDir()
+	data := filepath.Join(t.TempDir(), "data")
+	if err := errors.Join(os.WriteFile(filepath.Join(image, "seed"), nil, 0o600), Volume{Copy: data}.fill()); err != nil {
+		t.Fatal(err)
+	}
+
+	mounted, err := os.OpenRoot(data) // as the container of the first user has it
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer mounted.Close()
+
+	var users sync.WaitGroup
+	for range 4 {
+		users.Go(func() {
+			if err := (Volume{Folder: image, Copy: data}).fill(); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	users.Wait()
+
+	if _, err := mounted.Stat("seed"); err != nil {
+		t.Errorf("the first user does not see the files: %v", err)
+	}
+}
+
+func TestAnInterruptedFillIsFinishedWithoutReplacingFiles(t *testing.T) {
+	data := filepath.Join(t.TempDir(), "data")
+	if err := errors.Join(
+		os.Mkdir(data, 0o755), os.WriteFile(data+"/a", []byte("written"), 0o600),
+		os.Mkdir(data+".complete", 0o755), os.WriteFile(data+".complete/a", []byte("image"), 0o600),
+		os.WriteFile(data+".complete/b", []byte("image"), 0o600), Volume{Copy: data}.fill(),
+	); err != nil {
+		t.Fatal(err)
+	}
+
+	for name, want := range map[string]string{"a": "written", "b": "image"} {
+		if got, err := os.ReadFile(filepath.Join(data, name)); string(got) != want {
+			t.Errorf("%s has %q, %v", name, got, err)
+		}
 	}
 }

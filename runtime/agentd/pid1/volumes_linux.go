@@ -63,20 +63,58 @@ func fillAll(list string) error {
 	return nil
 }
 
-// fill copies the folder to the volume, with its owners and modes. The copy gets its final name last, so an interrupted
-// copy is repeated.
+// fill copies the folder to the volume with its owners and modes, if the volume is empty. Like Docker, it does that for
+// each container, because the first user of a shared volume may have nothing to put there.
+//
+// Other containers may have mounted the volume already, so its folder is never replaced. The files are copied beside it,
+// and moved into it once they are complete. A later call finishes an interrupted move.
 func (v Volume) fill() error {
-	if _, err := os.Lstat(v.Copy); !errors.Is(err, fs.ErrNotExist) {
+	// NFS only locks files that are open for writing (flock(2)).
+	if lock, err := os.OpenFile(v.Copy+".lock", os.O_WRONLY|os.O_CREATE, 0o600); err == nil { // The disk may be full.
+		defer lock.Close()
+		_ = syscall.Flock(int(lock.Fd()), syscall.LOCK_EX) // The file system may have no locks.
+	}
+
+	if err := os.Mkdir(v.Copy, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 
-	source, err := filepath.EvalSymlinks(v.Folder)
-	if errors.Is(err, fs.ErrNotExist) {
-		return os.Mkdir(v.Copy, 0o755)
+	complete := v.Copy + ".complete"
+	if _, err := os.Lstat(complete); errors.Is(err, fs.ErrNotExist) && isEmptyFolder(v.Copy) {
+		if err := v.copyFolderTo(complete); err != nil {
+			return err
+		}
 	}
 
+	return moveEntries(complete, v.Copy)
+}
+
+func isEmptyFolder(name string) bool {
+	folder, err := os.Open(name)
+	if err != nil {
+		return false
+	}
+	defer folder.Close()
+
+	_, err = folder.Readdirnames(1)
+	return err == io.EOF
+}
+
+// copyFolderTo copies the folder of the image, if there is one. The copy gets its name last.
+func (v Volume) copyFolderTo(name string) error {
+	if _, err := os.Stat(v.Folder); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+
+	source, err := filepath.EvalSymlinks(v.Folder)
 	partial := v.Copy + ".partial"
 	if err := errors.Join(err, os.RemoveAll(partial)); err != nil {
+		return err
+	}
+
+	// An empty folder of root must not take the volume away from the user of another image.
+	info, err := os.Stat(source)
+	if err != nil || (ownerOf(info).Uid == 0 && isEmptyFolder(source) && !belongsToRoot(v.Copy)) {
 		return err
 	}
 
@@ -90,13 +128,54 @@ func (v Volume) fill() error {
 		return err
 	}
 
-	syscall.Sync()
-	return os.Rename(partial, v.Copy)
+	if !isEmptyFolder(partial) {
+		syscall.Sync()
+	}
+
+	return os.Rename(partial, name)
+}
+
+func ownerOf(info fs.FileInfo) *syscall.Stat_t { return info.Sys().(*syscall.Stat_t) }
+
+func belongsToRoot(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && ownerOf(info).Uid == 0
+}
+
+// moveEntries moves the content of a folder into another one, which gets its owner and its mode, and then removes it.
+// It replaces no file, and does nothing if the folder is missing.
+func moveEntries(from, to string) error {
+	info, err := os.Stat(from)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+
+	entries, readErr := os.ReadDir(from)
+	if err := errors.Join(err, readErr); err != nil {
+		return err
+	}
+
+	for _, e := range entries {
+		name := filepath.Join(to, e.Name())
+		if _, err := os.Lstat(name); err == nil {
+			continue
+		}
+
+		if err := os.Rename(filepath.Join(from, e.Name()), name); err != nil {
+			return err
+		}
+	}
+
+	if err := copyAttributes(to, info); err != nil {
+		return err
+	}
+
+	return os.RemoveAll(from)
 }
 
 // copyEntry copies a file, a link, or a folder without its content. It skips devices, pipes and sockets.
 func copyEntry(from, to string, info fs.FileInfo) (err error) {
-	owner := info.Sys().(*syscall.Stat_t)
+	owner := ownerOf(info)
 	switch info.Mode().Type() {
 	case fs.ModeSymlink:
 		target, err := os.Readlink(from)
@@ -116,10 +195,21 @@ func copyEntry(from, to string, info fs.FileInfo) (err error) {
 		return err
 	}
 
-	return errors.Join(
-		os.Chown(to, int(owner.Uid), int(owner.Gid)), os.Chmod(to,
-			info.Mode()), os.Chtimes(to, time.Time{}, info.ModTime()),
-	)
+	return copyAttributes(to, info)
+}
+
+// copyAttributes gives a file the owner, the mode and the time of another one.
+func copyAttributes(to string, info fs.FileInfo) error {
+	owner := ownerOf(info)
+	if err := os.Chown(to, int(owner.Uid), int(owner.Gid)); err != nil {
+		return err
+	}
+
+	if err := os.Chmod(to, info.Mode()); err != nil {
+		return err
+	}
+
+	return os.Chtimes(to, time.Time{}, info.ModTime())
 }
 
 func copyFile(from, to string) error {

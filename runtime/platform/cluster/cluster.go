@@ -137,6 +137,7 @@ func (p *provider) Properties(m manager.Machine, _ []string) map[string]string {
 
 	if runsImage(plain) {
 		addProgram(all, plain)
+		addVolumes(all, plain, m)
 	} else {
 		addRecipeImage(all, plain)
 	}

@@ -14,7 +14,6 @@ import (
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
-	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/plugin/program"
@@ -86,8 +85,7 @@ func aliasesOf(described map[string]string) []string {
 	return names
 }
 
-// addProgram adds to all the properties of a machine that runs an image. Its named volumes become private to the
-// machine, see refusals.
+// addProgram adds to all the properties of a machine that runs an image.
 func addProgram(all, described map[string]string) {
 	all[cluster.ProgramImageKey] = described[model.DockerImage]
 	if IsBuilt(described) && all[registryKey] != "" {
@@ -95,15 +93,7 @@ func addProgram(all, described map[string]string) {
 		all[cluster.ProgramBuiltKey] = "true"
 	}
 
-	volumes := targetkeys.Items(all[target.VolumesKey])
-	for _, v := range image.Mounts(described) {
-		if v.Kind == image.Named {
-			volumes = append(volumes, v.Source+":"+v.Target)
-		}
-	}
-
 	copyNonEmpty(all, map[string]string{
-		target.VolumesKey:          strings.Join(volumes, ", "),
 		cluster.CPUsKey:            cmp.Or(all[cluster.CPUsKey], cpusOf(described)),
 		cluster.ProgramAliasesKey:  strings.Join(aliasesOf(described), ", "),
 		cluster.ProgramHostnameKey: described[model.DockerHostname],
@@ -143,13 +133,7 @@ type refusal struct {
 // refusals returns the settings of an application's images that a cluster cannot honour. Each text names the line of
 // its key.
 func (p *provider) refusals(t *template.Template) (blockers []i18n.Text) {
-	users := map[string][]string{} // the machines that mount each named volume
-	for m := range platform.Machines(t.App) {
-		described, _ := platform.Described(t.App.Graph, m, t.Targets)
-		for _, v := range image.Mounts(described) {
-			users[v.Source] = append(users[v.Source], m.Path)
-		}
-	}
+	named := namedMounts(t)
 
 	for m := range platform.Machines(t.App) {
 		described, where := platform.Described(t.App.Graph, m, t.Targets)
@@ -158,7 +142,12 @@ func (p *provider) refusals(t *template.Template) (blockers []i18n.Text) {
 		}
 
 		own := target.For(p.Target, m.Path, m.Component)
-		for _, r := range slices.Concat(volumeRefusals(described, users),
+		mounts := volumeRefusals(m, described, named)
+		if mounts == nil {
+			mounts = p.sharingRefusals(described, named)
+		}
+
+		for _, r := range slices.Concat(mounts,
 			settingRefusals(path.Base(m.Path), own, described)) {
 			// a pulled image with copies of its mounts
 			if r.key == image.KeyBuild && positionOfKey(t, m.Path, r.key) == "" {
@@ -183,41 +172,6 @@ func positionOfKey(t *template.Template, machine, key string) string {
 		}
 	}
 	return ""
-}
-
-// volumeRefusals returns the mounts of a machine that a cluster cannot honour. users lists the machines of each named
-// volume, once for each mount.
-func volumeRefusals(described map[string]string, users map[string][]string) (list []refusal) {
-	own := targetkeys.VolumesOf(map[string]string{target.VolumesKey: described[model.DockerVolumes]})
-	for _, v := range image.Mounts(described) {
-		_, _, invalid := targetkeys.ParseVolume(v.Source + ":" + v.Target)
-		machines := slices.Compact(slices.Clone(users[v.Source]))
-		reason := i18n.Text("")
-		switch {
-		case v.Kind == image.Bind:
-			reason = i18n.Textf("mounts %s, which the nodes of a cluster do not have; for files of the project, "+
-				"write mounts = copy in the environment; for others, use a named volume", v.Source)
-		case v.Definition.External || v.Definition.HasDriver() || v.Subpath != "":
-			reason = i18n.Textf("mounts %s as an external volume, with a driver or with a subpath, "+
-				"but a cluster creates plain volumes; use one server", v.Source)
-		case len(machines) > 1:
-			reason = i18n.Textf("mounts %s on %s, but in a cluster a volume belongs to one machine; "+
-				"share these files through a service, or use one server", v.Source, api.Few(machines))
-		case len(users[v.Source]) > 1,
-			slices.ContainsFunc(own, func(o targetkeys.Volume) bool { return o.Name == v.Source }):
-			reason = i18n.Textf("mounts %s at two folders, but in a cluster a volume has one", v.Source)
-		case v.ReadOnly || v.NoCopy:
-			reason = i18n.Textf("mounts %s with ro or nocopy, which a cluster does not use", v.Source)
-		case invalid != nil:
-			reason = i18n.Textf("mounts %s, which cannot be a volume of a machine: %s", v.Source, invalid)
-		default:
-			continue
-		}
-
-		list = append(list, refusal{image.KeyVolumes, reason})
-	}
-
-	return list
 }
 
 // settingRefusals returns what a cluster cannot honour of the image, the options and the labels of a machine.

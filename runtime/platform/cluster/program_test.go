@@ -96,9 +96,8 @@ func TestRefusalsNameTheKey(t *testing.T) {
 	for want, machines := range map[string][2]properties{
 		"recipe:1: the key build needs a registry":            {{model.DockerImage: builtImage}},
 		"recipe:2: the key volumes mounts /src, which":        {mount("/src:/app")},
-		"recipe:2: the key volumes mounts data on /a":         {mount("data:/db"), mount("data:/backup")},
+		"recipe:2: the key volumes mounts data on the":        {mount("data:/db"), mount("data:/db")},
 		"recipe:2: the key volumes mounts data at two":        {mount("data:/db", "data:/backup")},
-		"recipe:2: the key volumes mounts data with ro":       {mount("data:/db:ro")},
 		"recipe:3: the key option.privileged has no effect":   {{modelOptions + "privileged": "true"}},
 		"recipe:4: the key label.key has a secret":            {{model.DockerLabelPrefix + "key": "${secret:key}"}},
 		"/a: the key hostname has " + strings.Repeat("x", 64): {{model.DockerHostname: strings.Repeat("x", 64)}},

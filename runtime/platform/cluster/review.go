@@ -45,6 +45,7 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planl
 
 		if len(q.Template.Images) > 0 {
 			described[modelPeers] = ""
+			platform.AddVolumeUsers(described, q.Template)
 		}
 
 		properties := p.Properties(m, nil)

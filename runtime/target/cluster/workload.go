@@ -63,7 +63,7 @@ type Workload struct {
 	Command  []string
 	Settings string // the engine stores them as a secret, mounted at SettingsFile
 	Ports    []model.PublishedPort
-	Volumes  []targetkeys.Volume
+	Volumes  []Volume
 	MilliCPU int64             // both the reservation and the limit; 0 for none
 	Memory   int64             // like MilliCPU, in bytes
 	Labels   map[string]string // the user's labels
@@ -71,6 +71,8 @@ type Workload struct {
 	Service  string            // see ServiceKey
 	Replicas string            // see ReplicasKey
 	Program  *Program          // nil unless Image is the image of a component
+
+	VolumeUsers VolumeUsers
 }
 
 // WorkloadOf returns the container of a machine.
@@ -81,11 +83,13 @@ func WorkloadOf(s target.Spec) (w Workload, err error) {
 		Image:    cmp.Or(p[ImageKey], StockImage),
 		Command:  []string{"bash", "--norc", "-c", bootScript, "roboconf", host, port, p[AgentsKey], SettingsFile},
 		Settings: settingsText(s),
-		Volumes:  targetkeys.VolumesOf(p),
+		Volumes:  volumesOf(p),
 		Labels:   withoutPrefix(p, LabelPrefix),
 		Names:    targetkeys.Items(p[NamesKey]),
 		Service:  cmp.Or(p[ServiceKey], path.Base(s.Key.Scope)),
 		Replicas: cmp.Or(p[ReplicasKey], path.Base(s.Key.Scope)),
+
+		VolumeUsers: volumeUsersOf(p),
 	}
 
 	w.configureProgram(p, host, port)

@@ -82,8 +82,13 @@ func (b *blueprint) addAvailability(t *kubeapi.PodTemplate) {
 	t.Meta.Labels[labelReplicas] = b.replicasKey().Token()
 
 	t.Spec.Containers[0].ReadinessProbe = readinessProbe(readinessPort)
-	t.Spec.Affinity.PodAntiAffinity.Preferred = awayFrom(b.replicasSelector())
-	t.Spec.Tolerations = leaveLostNodesEarly()
+
+	if b.group.name == "" {
+		t.Spec.Affinity.PodAntiAffinity.Preferred = awayFrom(b.replicasSelector())
+	}
+	if !b.hasClaimOfOneNode() {
+		t.Spec.Tolerations = leaveLostNodesEarly()
+	}
 }
 
 // readinessSettings returns the lines of the user data with which the agent answers the readiness probe.
@@ -102,6 +107,11 @@ func (b *blueprint) readinessSettings() string {
 // ensureBudget creates the disruption budget of the machine's replicas. Each of their StatefulSets owns it, so it goes
 // with the last one. A Role from an earlier release does not allow budgets, which is no reason to refuse a machine.
 func (b *blueprint) ensureBudget(ctx context.Context, c *kubeapi.Client, set *kubeapi.StatefulSet) error {
+	// A node group only starts elsewhere when all of its pods have left, so a budget would block the drain for ever.
+	if set.Spec.Template.Meta.Labels[labelNodeGroup] != "" {
+		return nil
+	}
+
 	key := b.replicasKey()
 	budget := oneAtATime(b.metaFor(nameOf(key), target.Spec{Key: key}), b.replicasSelector())
 	budget.OwnerReferences = []kubeapi.Owner{kubeapi.AsOwner(set)}

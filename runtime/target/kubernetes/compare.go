@@ -29,6 +29,9 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 		if err == nil {
 			err = b.loadService(ctx, c, set)
 		}
+		if err == nil {
+			_, err = b.loadClaims(ctx, c)
+		}
 
 		if err != nil {
 			return err
@@ -69,8 +72,10 @@ func (b *blueprint) auxiliaryObjects() []kubeapi.Object {
 		all = append(all, b.nameService(k))
 	}
 
-	for _, claim := range b.claims() {
-		all = append(all, claim)
+	for _, v := range b.volumes {
+		wanted := b.newClaim(v.Volume, v.Identity(b.spec))
+		wanted.Name = v.claim.Name
+		all = append(all, wanted)
 	}
 
 	return all

@@ -25,6 +25,8 @@ const (
 	StorageClassKey = "kubernetes.storage-class"
 	PullSecretKey   = "kubernetes.pull-secret"
 	ConstraintKey   = "engine.constraint"
+
+	SharedStorageClassKey = "kubernetes.shared-storage-class"
 )
 
 // The types of services.
@@ -40,7 +42,8 @@ type Handler struct {
 
 	mu      sync.Mutex
 	clients map[location]*kubeapi.Client
-	writers sync.Map // the values of labelWriter for which a StatefulSet is being created
+	writers sync.Map   // the values of labelWriter for which a StatefulSet is being created
+	sharing sync.Mutex // held while a machine with named volumes chooses its claims and its node group
 }
 
 var _ cluster.Engine = (*Handler)(nil)

@@ -71,10 +71,16 @@ func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, er
 		}
 
 		if len(b.Volumes) > 0 {
-			if _, other := h.writers.LoadOrStore(b.dataKey().Token(), true); other {
+			writer := dataKey(s, s.Key.Scope).Token()
+			if _, other := h.writers.LoadOrStore(writer, true); other {
 				return busyError("another machine with the same volumes is being created")
 			}
-			defer h.writers.Delete(b.dataKey().Token())
+			defer h.writers.Delete(writer)
+		}
+
+		if b.hasNamedVolume() {
+			h.sharing.Lock()
+			defer h.sharing.Unlock()
 		}
 
 		if err := b.ensureClaims(ctx, c); err != nil {
@@ -240,7 +246,7 @@ func (h *Handler) Advance(ctx context.Context, s target.Spec, seen target.Machin
 			return err
 		}
 
-		if err := b.checkWriters(ctx, c); err != nil {
+		if err := b.checkClaimsAreFree(ctx, c); err != nil {
 			return err
 		}
 

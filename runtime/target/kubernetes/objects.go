@@ -81,6 +81,7 @@ func nameTakenError(o kubeapi.Object) error {
 // options are the properties that only Kubernetes has.
 type options struct {
 	serviceType, storageClass string
+	sharedStorageClass        string
 	pullSecrets               []string
 	nodeSelector              map[string]string
 }
@@ -98,6 +99,8 @@ func readOptions(r *target.Reader) options {
 		storageClass: r.Text(StorageClassKey),
 		pullSecrets:  r.List(PullSecretKey),
 		nodeSelector: nodes,
+
+		sharedStorageClass: r.Text(SharedStorageClassKey),
 	}
 }
 
@@ -123,6 +126,10 @@ type blueprint struct {
 	keptService      *kubeapi.Service // nil if there is none yet
 	hasOwnService    bool             // An earlier release has created the machine.
 	isPlainNameTaken bool
+
+	// chooseClaims sets these fields.
+	volumes []claimedVolume // Workload.Volumes with their claims
+	group   nodeGroup
 }
 
 // newBlueprint parses the properties of a machine, and returns the blueprint of its objects.
@@ -138,6 +145,7 @@ func newBlueprint(s target.Spec) (*blueprint, error) {
 	delete(s.Properties, cluster.VariablePrefix+program.PeersVariable)
 	w, err := cluster.WorkloadOf(s)
 	b := &blueprint{options: readOptions(r), Workload: w, spec: s}
+	b.chooseClaims(applicationClaims{}, workloads{})
 
 	return b, cmp.Or(r.Err("", ""), err)
 }
@@ -157,17 +165,11 @@ func (b *blueprint) selector() map[string]string {
 }
 
 // statefulSet returns the StatefulSet of the machine, which has one replica and updates its pod only when the pod is
-// deleted. Pods that write the same volumes are kept on different nodes.
+// deleted.
 func (b *blueprint) statefulSet() *kubeapi.StatefulSet {
 	// The template has no origin, because a new expiry must not make a new revision.
 	t := kubeapi.PodTemplate{Meta: b.metaFor("", target.Spec{Key: b.spec.Key}), Spec: b.podSpec()}
-	if len(b.Volumes) > 0 { // ReadWriteOnce alone lets the pods of one node share a claim
-		writer := map[string]string{labelWriter: b.dataKey().Token()}
-		maps.Copy(t.Meta.Labels, writer)
-		t.Spec.Affinity.PodAntiAffinity.Required = []kubeapi.AffinityTerm{
-			{LabelSelector: kubeapi.LabelSelector{MatchLabels: writer}, TopologyKey: labelHost},
-		}
-	}
+	b.addVolumeAffinity(&t)
 
 	for _, k := range b.nameKeys() {
 		t.Meta.Labels[nameLabel(k)] = "true"
@@ -179,7 +181,12 @@ func (b *blueprint) statefulSet() *kubeapi.StatefulSet {
 		b.adaptToProgram(&t)
 	}
 
-	return &kubeapi.StatefulSet{Meta: b.meta(), Spec: kubeapi.StatefulSetSpec{
+	meta := b.meta()
+	if b.isTemporaryReplica() {
+		meta.Annotations[annotationSurgeOf] = b.spec.SurgeOf
+	}
+
+	return &kubeapi.StatefulSet{Meta: meta, Spec: kubeapi.StatefulSetSpec{
 		Replicas:       1,
 		ServiceName:    nameOf(b.spec.Key),
 		Selector:       kubeapi.LabelSelector{MatchLabels: b.selector()},
@@ -218,16 +225,11 @@ func (b *blueprint) podSpec() kubeapi.PodSpec {
 		},
 	}
 
-	for i, claim := range b.claims() {
-		name := "volume-" + strconv.Itoa(i+1)
-		p.Volumes = append(p.Volumes, kubeapi.Volume{Name: name, Claim: kubeapi.ClaimSource{ClaimName: claim.Name}})
-
-		// A subfolder is used, because databases refuse a folder that contains the lost+found of a new file system.
-		c.VolumeMounts = append(c.VolumeMounts, kubeapi.Mount{
-			Name:      name,
-			MountPath: b.Volumes[i].Folder,
-			SubPath:   "data",
-		})
+	for i, v := range b.volumes {
+		name := volumeMountName(i)
+		p.Volumes = append(p.Volumes, kubeapi.Volume{Name: name, Claim: kubeapi.ClaimSource{ClaimName: v.claim.Name}})
+		c.VolumeMounts = append(c.VolumeMounts,
+			kubeapi.Mount{Name: name, MountPath: v.Folder, SubPath: DataFolder, ReadOnly: v.ReadOnly})
 	}
 
 	b.applyPlacement(&p)
@@ -274,37 +276,4 @@ func (b *blueprint) dependents() []kubeapi.Object {
 		return []kubeapi.Object{b.secret(), service}
 	}
 	return []kubeapi.Object{b.secret()}
-}
-
-// dataKey returns a key that is the same for all machines that own the same volumes, see target.Spec.Owns.
-func (b *blueprint) dataKey() target.Key {
-	k := b.spec.Key
-	k.Gen = 0
-
-	if b.spec.Origin.Environment != "" {
-		k.Domain = "@" + b.spec.Origin.Environment
-	}
-
-	return k
-}
-
-// claims returns one claim for each of Volumes. Claims have no generation, no expiry and no owner.
-func (b *blueprint) claims() (all []*kubeapi.PersistentVolumeClaim) {
-	s := b.spec
-	s.Key.Gen = 0
-	s.Origin.Expires = time.Time{}
-
-	for _, v := range b.Volumes {
-		k := b.dataKey()
-		k.Scope += "/" + v.Name
-		all = append(all, &kubeapi.PersistentVolumeClaim{Meta: b.metaFor(nameOf(k), s), Spec: kubeapi.ClaimSpec{
-			AccessModes:      []string{"ReadWriteOnce"},
-			StorageClassName: b.storageClass,
-			Resources: kubeapi.Resources{
-				Requests: kubeapi.Quantities{"storage": kubeapi.Bytes(int64(v.GB) << 30)},
-			},
-		}})
-	}
-
-	return all
 }

@@ -60,19 +60,26 @@ func readStorage(ctx context.Context, c *kubeapi.Client) (s *storage, err error)
 	return s, err
 }
 
+// loadStorage returns the result of readStorage, which it calls only once.
+func (r *review) loadStorage(ctx context.Context) (_ *storage, err error) {
+	if r.storage == nil {
+		r.storage, err = readStorage(ctx, r.client)
+	}
+
+	return r.storage, err
+}
+
 // checkVolumes adds findings about each claim that the plan needs.
-func (r *review) checkVolumes(ctx context.Context) (err error) {
-	var s *storage
+func (r *review) checkVolumes(ctx context.Context) error {
 	for _, it := range r.items {
 		claim, ok := cmp.Or(it.stored, it.object).(*kubeapi.PersistentVolumeClaim)
 		if !ok || it.err != nil {
 			continue
 		}
 
-		if s == nil {
-			if s, err = readStorage(ctx, r.client); err != nil {
-				return err
-			}
+		s, err := r.loadStorage(ctx)
+		if err != nil {
+			return err
 		}
 
 		if it.stored != nil && it.machine != nil {
@@ -114,6 +121,11 @@ func (r *review) checkProvisioning(subject string, claim *kubeapi.PersistentVolu
 	name := claim.Spec.StorageClassName
 	size := claim.Spec.Resources.Requests["storage"]
 
+	classKey := StorageClassKey
+	if reachesAllNodes(claim) {
+		classKey = SharedStorageClassKey
+	}
+
 	class := slices.IndexFunc(s.classes, func(c kubeapi.StorageClass) bool { return c.Name == name })
 	problem := i18n.Textf("the storage class %s does not exist", name)
 	switch {
@@ -126,6 +138,8 @@ func (r *review) checkProvisioning(subject string, claim *kubeapi.PersistentVolu
 	case class >= 0 && s.lacksDriver(migratedDrivers[s.classes[class].Provisioner]):
 		problem = i18n.Textf("the storage class %s needs the driver %s, which is not installed",
 			name, migratedDrivers[s.classes[class].Provisioner])
+	case class >= 0 && reachesAllNodes(claim) && isSingleNodeProvisioner(s.classes[class].Provisioner):
+		problem = i18n.Textf("the storage class %s makes disks for one node, not ReadWriteMany", name)
 	case class >= 0 && s.classes[class].Provisioner != noProvisioner:
 		if provisioner := s.classes[class].Provisioner; strings.Contains(provisioner, "local") ||
 			strings.Contains(provisioner, "hostpath") {
@@ -140,15 +154,16 @@ func (r *review) checkProvisioning(subject string, claim *kubeapi.PersistentVolu
 
 	free := slices.IndexFunc(s.volumes, func(v kubeapi.PersistentVolume) bool {
 		return v.Status.Phase == "Available" && v.Spec.StorageClassName == name &&
-			v.Spec.Capacity["storage"].Milli() >= size.Milli()
+			v.Spec.Capacity["storage"].Milli() >= size.Milli() &&
+			(!reachesAllNodes(claim) || slices.Contains(v.Spec.AccessModes, readWriteMany))
 	})
 
 	switch {
 	case s.volumes == nil:
 		r.warn(subject, "%s, so an administrator must provide a volume of %s; or set %s",
-			problem, size, StorageClassKey)
+			problem, size, classKey)
 	case free < 0:
-		r.block(subject, "%s, and no volume of %s is free; set %s, or have one made", problem, size, StorageClassKey)
+		r.block(subject, "%s, and no volume of %s is free; set %s, or have one made", problem, size, classKey)
 	default:
 		if onlyNodeOf(s.volumes[free]) != "" {
 			r.warn(subject, "the volume will be bound to one node, so %s", singleNodeRisk(subject))

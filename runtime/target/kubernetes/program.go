@@ -47,7 +47,7 @@ func (b *blueprint) adaptToProgram(t *kubeapi.PodTemplate) {
 	agent.ReadOnly = true
 
 	if len(b.Volumes) > 0 {
-		pod.InitContainers = append(pod.InitContainers, fillContainer(*machine, agent))
+		pod.InitContainers = append(pod.InitContainers, b.fillContainer(*machine, agent))
 	}
 
 	machine.VolumeMounts = append(machine.VolumeMounts, agent)
@@ -74,14 +74,18 @@ func runsImage(pod *kubeapi.Pod) bool {
 // fillContainer returns the init container that fills new volumes from the image, which Kubernetes does not do itself.
 // The kubelet creates a missing subPath only when the container that mounts it starts (makeMounts in
 // pkg/kubelet/kubelet_pods.go).
-func fillContainer(machine kubeapi.Container, agent kubeapi.Mount) kubeapi.Container {
+func (b *blueprint) fillContainer(machine kubeapi.Container, agent kubeapi.Mount) kubeapi.Container {
 	mounts := []kubeapi.Mount{agent}
 	volumes := []pid1.Volume{}
-	for _, m := range machine.VolumeMounts {
-		if root := path.Join(fillFolder, m.Name); m.SubPath != "" {
-			mounts = append(mounts, kubeapi.Mount{Name: m.Name, MountPath: root})
-			volumes = append(volumes, pid1.Volume{Folder: m.MountPath, Copy: path.Join(root, m.SubPath)})
+	for i, v := range b.Volumes {
+		root := path.Join(fillFolder, volumeMountName(i))
+		mounts = append(mounts, kubeapi.Mount{Name: volumeMountName(i), MountPath: root})
+
+		volume := pid1.Volume{Folder: v.Folder, Copy: path.Join(root, DataFolder)}
+		if v.NoCopy {
+			volume.Folder = ""
 		}
+		volumes = append(volumes, volume)
 	}
 
 	list, _ := json.Marshal(volumes) // it has only strings
@@ -142,6 +146,10 @@ func (b *blueprint) nameService(k target.Key) *kubeapi.Service {
 // expectedOwner returns the spec that a stored object must belong to. That is the machine itself, except for the
 // Service of a name, which has the key of that name, and for a kept Service, which has the key of its last machine.
 func (b *blueprint) expectedOwner(o kubeapi.Object) target.Spec {
+	if claim, ok := o.(*kubeapi.PersistentVolumeClaim); ok {
+		return b.expectedClaimOwner(claim)
+	}
+
 	kept := b.keptService != nil && b.keptService.UID == o.Metadata().UID
 	if k, _ := target.KeyOf(o.Metadata().Annotations); kept || slices.Contains(b.nameKeys(), k) {
 		return target.Spec{Key: k}

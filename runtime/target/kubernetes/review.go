@@ -105,9 +105,11 @@ func (f *findings) lines() (all []i18n.Text) {
 // review checks the new machines of one namespace.
 type review struct {
 	client          *kubeapi.Client
+	machines        []*blueprint
 	items           []*plannedObject
 	running         workloads
 	nodes           []kubeapi.Node // nil if they cannot be read
+	storage         *storage       // see loadStorage
 	notes, blockers findings
 }
 
@@ -155,7 +157,10 @@ func (r *review) run(ctx context.Context, machines []target.Spec, manager []kube
 			r.block(s.Key.Scope, "%s", reasonOf(err))
 		} else if err := b.predictService(ctx, r.client); err != nil {
 			return err
+		} else if _, err := b.loadClaims(ctx, r.client); err != nil {
+			return err
 		} else {
+			r.machines = append(r.machines, b)
 			r.addObjects(s.Key.Scope, b, append([]kubeapi.Object{b.statefulSet()}, b.auxiliaryObjects()...))
 		}
 	}
@@ -163,7 +168,7 @@ func (r *review) run(ctx context.Context, machines []target.Spec, manager []kube
 	r.addObjects(managerSubject, nil, manager)
 
 	for _, step := range []func(context.Context) error{
-		r.readCluster, r.dryRun, r.checkQuotas, r.checkVolumes, r.checkPods,
+		r.readCluster, r.dryRun, r.checkQuotas, r.checkVolumes, r.checkSharing, r.checkPods,
 	} {
 		if err == nil {
 			err = step(ctx)
@@ -177,6 +182,10 @@ func (r *review) run(ctx context.Context, machines []target.Spec, manager []kube
 // if a quota or Pod Security would refuse its pod.
 func (r *review) addObjects(subject string, machine *blueprint, objects []kubeapi.Object) {
 	for _, o := range objects {
+		if claim, ok := o.(*kubeapi.PersistentVolumeClaim); ok && r.hasClaim(claim.Name) {
+			continue
+		}
+
 		r.items = append(r.items, &plannedObject{subject: subject, machine: machine, object: o})
 		if set, ok := o.(*kubeapi.StatefulSet); ok {
 			pod := expectedPod(set)
@@ -184,6 +193,14 @@ func (r *review) addObjects(subject string, machine *blueprint, objects []kubeap
 			r.items = append(r.items, &plannedObject{subject: subject, machine: machine, object: pod})
 		}
 	}
+}
+
+// hasClaim reports whether the review has a claim already, because another machine shares it.
+func (r *review) hasClaim(name string) bool {
+	return slices.ContainsFunc(r.items, func(it *plannedObject) bool {
+		claim, ok := it.object.(*kubeapi.PersistentVolumeClaim)
+		return ok && claim.Name == name
+	})
 }
 
 // listIfAllowed lists objects outside of the namespace, for which the Role gives no permission. Without permission, it
@@ -242,8 +259,12 @@ func (r *review) dryRun(ctx context.Context) error {
 
 	r.noteCreatedObjects()
 	r.checkPorts()
-	// they reuse the quota and the volumes of the previous machines
-	r.items = slices.DeleteFunc(r.items, (*plannedObject).isReplacement)
+
+	// A replacement reuses the quota and the volumes of the previous machine, but it may get a new volume too.
+	r.items = slices.DeleteFunc(r.items, func(it *plannedObject) bool {
+		_, isClaim := it.object.(*kubeapi.PersistentVolumeClaim)
+		return it.isReplacement() && !(isClaim && it.stored == nil)
+	})
 
 	return nil
 }

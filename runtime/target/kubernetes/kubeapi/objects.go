@@ -184,6 +184,7 @@ func (PersistentVolume) Resource() Resource {
 
 // VolumeSpec describes a volume, and which nodes reach it.
 type VolumeSpec struct {
+	AccessModes      []string                        `json:"accessModes,omitempty"`
 	StorageClassName string                          `json:"storageClassName,omitempty"`
 	Capacity         Quantities                      `json:"capacity,omitempty"`
 	NodeAffinity     struct{ Required NodeSelector } `json:"nodeAffinity,omitzero"`

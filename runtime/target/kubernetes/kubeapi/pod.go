@@ -37,7 +37,14 @@ type PodSpec struct {
 
 // Affinity restricts where a pod runs.
 type Affinity struct {
+	PodAffinity     PodAffinity  `json:"podAffinity,omitzero"`
 	PodAntiAffinity AntiAffinity `json:"podAntiAffinity,omitzero"`
+}
+
+// PodAffinity keeps a pod with others.
+type PodAffinity struct {
+	Required  []AffinityTerm `json:"requiredDuringSchedulingIgnoredDuringExecution,omitempty"`
+	Preferred []WeightedTerm `json:"preferredDuringSchedulingIgnoredDuringExecution,omitempty"`
 }
 
 // AntiAffinity keeps a pod away from others.
