@@ -6,6 +6,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/runtime/agentd/launch"
+	"github.com/roboconf/workbench/runtime/platform/cluster/proxylink"
 	"github.com/roboconf/workbench/runtime/platform/container/proxyd"
 )
 
@@ -15,6 +16,10 @@ var version string
 func main() {
 	if len(os.Args) > 1 && os.Args[1] == proxyd.Argument {
 		os.Exit(proxyd.Main(os.Args[2:]))
+	}
+
+	if len(os.Args) > 1 && os.Args[1] == proxylink.Argument {
+		os.Exit(proxylink.Main(os.Args[2:]))
 	}
 
 	version = launch.Version(version)

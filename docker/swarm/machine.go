@@ -83,10 +83,12 @@ func (s session) createService(ctx context.Context) (id string, err error) {
 		return "", err
 	}
 
-	made, err := s.api.ServiceCreate(ctx, client.ServiceCreateOptions{
-		Spec:                s.serviceSpec(networkID, secret.ID, nodeID),
-		EncodedRegistryAuth: s.registryAuth(),
-	})
+	spec := s.serviceSpec(networkID, secret.ID, nodeID)
+	if err := s.spread(ctx, &spec); err != nil {
+		return "", err
+	}
+
+	made, err := s.api.ServiceCreate(ctx, client.ServiceCreateOptions{Spec: spec, EncodedRegistryAuth: s.registryAuth()})
 
 	return made.ID, err
 }
@@ -252,6 +254,12 @@ func (s session) phaseWithoutService(ctx context.Context) (target.Phase, error) 
 // records that the volumes are in use. It returns whether the machine is ready, and how long to wait before the next
 // poll. It implements target.Handler.
 func (h *Handler) Advance(ctx context.Context, spec target.Spec, seen target.Machine) (bool, time.Duration, error) {
+	if seen.Phase == target.Running || seen.Reason != "" { // The nodes that it may use could be lost meanwhile.
+		if err := h.withSession(ctx, "place the machine", spec, liftAvoidance); err != nil {
+			return false, pollInterval, err
+		}
+	}
+
 	switch {
 	case seen.Phase == target.Stopped:
 		return false, pollInterval,

@@ -60,7 +60,15 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 		p.Settings = append(p.Settings, target.Setting{Key: cluster.ImageKey, Value: image})
 	}
 
-	return p, nil
+	if answers[target.TopicDomain] == "" {
+		return p, nil
+	}
+
+	err = h.withSession(ctx, "look for Traefik", spec, func(ctx context.Context, s session) error {
+		return s.proposeEntrance(ctx, answers, &p)
+	})
+
+	return p, err
 }
 
 // proposeManager records in p where the manager runs, how it reaches the engine, and how machines reach the manager.

@@ -41,7 +41,7 @@ func (e Environment) checkInCluster(handler targetkeys.Handler) {
 		}
 	}
 
-	e.checkWebRules()
+	e.checkWebRules(webrules.ParseForCluster)
 }
 
 // isProxyKey reports whether a key only has an effect with a proxy in front of the application.

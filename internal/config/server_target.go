@@ -43,7 +43,7 @@ func (e Environment) checkOneServer(fsys fs.FS, targets []properties.Entry) {
 		}
 	}
 
-	e.checkWebRules()
+	e.checkWebRules(webrules.Parse)
 
 	for _, entry := range targets {
 		if entry.Key != KeyTarget {
@@ -56,8 +56,8 @@ func (e Environment) checkOneServer(fsys fs.FS, targets []properties.Entry) {
 }
 
 // checkWebRules adds a finding for each mistake in the domain, the routes and the redirects.
-func (e Environment) checkWebRules() {
-	_, mistakes := webrules.Parse(e.Map)
+func (e Environment) checkWebRules(parse func(map[string]string) (webrules.Site, []webrules.Mistake)) {
+	_, mistakes := parse(e.Map)
 	for _, m := range mistakes {
 		if entry, found := e.File.Find(m.Key); found && !e.Wrong(m.Key) {
 			e.Refuse(entry, m.Reason)

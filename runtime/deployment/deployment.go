@@ -382,6 +382,7 @@ func (s *Running) openManager(ctx context.Context) error {
 		Console:     s.consoleReader(),
 		BeforeDrain: s.siteHook(managerReady, (*website.Keeper).HoldFor),
 		BeforeStop:  s.siteHook(managerReady, (*website.Keeper).Withdraw),
+		BeforeLeave: s.siteHook(managerReady, (*website.Keeper).Leave),
 		BeforeStart: s.beforeStartHook(managerReady),
 		RunTask:     s.runTaskHook(managerReady),
 		InstanceSecret: func(app string, uses []model.SecretUse) (string, error) {

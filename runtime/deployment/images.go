@@ -95,8 +95,8 @@ func (h Handle) completeTemplate(t *template.Template, dir string) (*template.Te
 		return t, err
 	}
 
-	if target.OnOneServer(h.Target) && h.runsImages() {
-		return h.completeForServer(t, dir)
+	if target.HasProxy(h.Target) && h.runsImages() {
+		return h.completeForProxy(t, dir)
 	}
 
 	if t, err = h.withImages(t, dir); err != nil {

@@ -37,8 +37,8 @@ func (p *planner) findSiteAddress(
 		return address, nil, nil
 	}
 
-	if target.OnOneServer(p.Target) {
-		settings, _ := p.ingressSettings(files.Dir) // completeForServer has checked the settings.
+	if target.HasProxy(p.Target) {
+		settings, _ := p.ingressSettings(files.Dir) // completeForProxy has checked the settings.
 		origins := settings.Origins(p.siteStore().ServerName())
 		return siteAddress{origins: origins, withoutPorts: origins}, nil, nil
 	}

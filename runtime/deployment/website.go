@@ -35,19 +35,19 @@ func (f Record) ingressSettings(dir string) (ingress.Settings, error) {
 	return f.siteStore().Settings(isStoredRelease)
 }
 
-// proxyOf returns the proxy in front of the machines of a provider, or nil if they are not on one server.
+// proxyOf returns the proxy in front of the machines of a provider, or nil if they have none.
 //
 // The proxy is not among platform.Capabilities, because package ingress imports package platform.
 func (f Record) proxyOf(provider platform.Provider) ingress.Provider {
 	proxy, hasProxy := provider.(ingress.Provider)
-	if !hasProxy || !target.OnOneServer(f.Target) || f.Recipes != Run {
+	if !hasProxy || !target.HasProxy(f.Target) || f.Recipes != Run {
 		return nil
 	}
 	return proxy
 }
 
-// completeForServer returns the result of withImages, with the names and the ports that one server requires.
-func (h Handle) completeForServer(t *template.Template, dir string) (*template.Template, error) {
+// completeForProxy returns the result of withImages, with the names and the ports that a proxy requires.
+func (h Handle) completeForProxy(t *template.Template, dir string) (*template.Template, error) {
 	refusal := func(err error) error {
 		return api.ErrRefused.Errorf("%s: %w", config.Path(config.Environments, h.Environment), err)
 	}
@@ -92,7 +92,7 @@ func (p *planner) planSite(ctx context.Context, c *Plan, files release.Choice) e
 		return nil
 	}
 
-	settings, _ := p.ingressSettings(files.Dir) // completeForServer has checked the settings.
+	settings, _ := p.ingressSettings(files.Dir) // completeForProxy has checked the settings.
 	review, err := p.siteStore().Review(ctx, proxy.Site(p.Name), website.Change{
 		Environment: p.Environment,
 		Settings:    settings,
@@ -128,7 +128,7 @@ func (c Plan) DelaysRequests(seen visit.Result) bool {
 	return isShortRestart && slices.Contains(c.Proxied(), seen.Path)
 }
 
-// proxy returns the proxy in front of the machines, or nil if they are not on one server.
+// proxy returns the proxy in front of the machines, or nil if they have none.
 func (s *Running) proxy() ingress.Provider { return s.Current().proxyOf(s.provider) }
 
 // addSiteHealth adds the last known state of the proxy and the certificates to a status.
@@ -163,8 +163,8 @@ func (s *Running) siteHook(
 
 // confineToServer applies the rules of one server to the properties of a new machine, in place, and returns them.
 func (s *Running) confineToServer(properties map[string]string) map[string]string {
-	if proxy := s.proxy(); proxy != nil {
-		settings, _ := ingress.Read(target.ServerSettings(s.Target)) // After an error, fewer ports are public.
+	if proxy, onServer := s.proxy().(ingress.ServerProvider); onServer {
+		settings, _ := ingress.Read(ingress.KeysOf(s.Target)) // After an error, fewer ports are public.
 		settings.Confine(properties, proxy.Gateway())
 	}
 	return properties
@@ -175,7 +175,7 @@ func (h Handle) removeCertificates(ctx context.Context) error {
 	provider := h.openProvider(nil)
 	defer provider.Close()
 
-	if proxy := h.proxyOf(provider); proxy != nil {
+	if proxy, onServer := h.proxyOf(provider).(ingress.ServerProvider); onServer {
 		return proxy.RemoveCertificates(ctx)
 	}
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/debian"
 )
 
@@ -35,6 +36,10 @@ const (
 	TopicPublicNetwork Topic = "public-network" // from which machines get their public addresses
 	TopicHosts         Topic = "hosts"
 	TopicPublish       Topic = "publish" // how a cluster opens the ports of machines
+	TopicDomain        Topic = "domain"  // only for clusters, which then ask the next topics; they do not ask it
+	TopicIngress       Topic = "ingress"
+	TopicIssuer        Topic = "issuer"
+	TopicTLSSecret     Topic = "tls-secret"
 	TopicManager       Topic = "manager" // only for handlers that set Proposal.Manager; they do not ask it
 )
 
@@ -59,6 +64,25 @@ type Proposal struct {
 	// Manager is the default for where the manager runs, and ManagerAddress for how machines reach it. They are "" if
 	// the usual values apply.
 	Manager, ManagerAddress string
+	// Lacks says what a cluster lacks for the answers. The environment can be written nevertheless.
+	Lacks []i18n.Text
+}
+
+// Offer adds an optional question whose answer is the value of a key, and returns that answer. The default is the first
+// of the values that were found.
+func (p *Proposal) Offer(topic Topic, key string, answers Answers, found []string) string {
+	q := Question{Topic: topic, Value: answers[topic], Optional: true}
+	for _, value := range found {
+		q.Value = cmp.Or(q.Value, value)
+		q.Choices = append(q.Choices, Choice{Value: value})
+	}
+
+	p.Questions = append(p.Questions, q)
+	if q.Value != "" {
+		p.Settings = append(p.Settings, Setting{Key: key, Value: q.Value})
+	}
+
+	return q.Value
 }
 
 // Question is one choice of a user.

@@ -49,7 +49,17 @@ func IsRuleKey(key string) bool {
 
 // Parse reads the domain, the routes and the redirects among the keys of an environment.
 func Parse(keys map[string]string) (Site, []Mistake) {
-	p := parser{hasOwnCertificate: keys[targetkeys.TLSCertificate] != ""}
+	return parse(keys, keys[targetkeys.TLSCertificate] != "")
+}
+
+// ParseForCluster is like Parse, but allows wildcards, because the cluster provides the certificates.
+func ParseForCluster(keys map[string]string) (Site, []Mistake) { return parse(keys, true) }
+
+// Example returns a name that a wildcard stands for. It returns any other name unchanged.
+func Example(name string) string { return strings.Replace(name, "*", "www", 1) }
+
+func parse(keys map[string]string, hasOwnCertificate bool) (Site, []Mistake) {
+	p := parser{hasOwnCertificate: hasOwnCertificate}
 
 	for _, item := range targetkeys.Items(keys[targetkeys.Domain]) {
 		if name, valid := p.parseName(targetkeys.Domain, item); valid {

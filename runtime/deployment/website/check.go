@@ -63,7 +63,21 @@ func (k *Keeper) Check(ctx context.Context) error {
 		}
 	}
 
+	k.checkEntrance(ctx, site, settings)
 	return nil
+}
+
+// checkEntrance warns if visitors may not reach the proxy of a cluster, once for each rollout.
+func (k *Keeper) checkEntrance(ctx context.Context, site ingress.Site, settings ingress.Settings) {
+	inCluster, hasEntrance := site.(ingress.ClusterSite)
+	rollout := int64(k.app.State().Rollout.ID)
+	if !hasEntrance || k.checkedEntrance.Swap(rollout) == rollout {
+		return
+	}
+
+	for _, warning := range inCluster.CheckEntrance(ctx, settings) {
+		k.progress(i18n.Textf("warning: %s", warning))
+	}
 }
 
 // IsHanging reports whether a visitor of one of the application's addresses gets no response within visitTimeout.

@@ -24,7 +24,7 @@ const (
 
 // Application is what a Keeper needs from a deployed application.
 type Application interface {
-	// Site returns the part of the proxy that belongs to the application, or nil if it is not on one server.
+	// Site returns the part of the proxy that belongs to the application, or nil if it has no proxy.
 	Site() ingress.Site
 	// State returns the last known state of the application.
 	State() api.App
@@ -57,6 +57,8 @@ type Keeper struct {
 
 	// checkedRollout is the ID of the last rollout that warnOfMissingPage has checked.
 	checkedRollout atomic.Int64
+	// checkedEntrance is the ID of the last rollout that checkEntrance has checked.
+	checkedEntrance atomic.Int64
 	// replacements counts the calls of HoldDuring that have not returned.
 	replacements atomic.Int32
 }
@@ -178,6 +180,19 @@ func (k *Keeper) Remove(ctx context.Context) error {
 func (k *Keeper) Withdraw(ctx context.Context, path string) {
 	if err := k.router.Withdraw(ctx, k.app.Site(), k.state, path); err != nil {
 		k.log.Warn("take an instance out of the proxy", "instance", path, "error", err)
+	}
+}
+
+// Leave lets the requests that depend on a machine finish before its cluster moves it. Later requests go to its
+// replicas, or wait for its return.
+func (k *Keeper) Leave(ctx context.Context, machine string) {
+	site := k.app.Site()
+	if site == nil || k.store.URL() == "" {
+		return
+	}
+
+	if err := k.router.Leave(ctx, site, k.state, machine); err != nil {
+		k.log.Warn("take a machine out of the proxy", "machine", machine, "error", err)
 	}
 }
 

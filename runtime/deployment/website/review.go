@@ -73,11 +73,19 @@ func (s Store) Review(ctx context.Context, site ingress.Site, change Change) (Re
 		return review, nil
 	}
 
-	changed := changedKeys(current.Keys, s.wantedKeys())
+	changed := ingress.WrittenKeys(changedKeys(current.Keys, s.wantedKeys()))
 	if len(changed) > 0 && !change.IsFirst {
 		review.ChangedKeys = changed
 		review.Notes = append(review.Notes, planline.Notef(
 			"%s changed: the proxy applies that without closing a connection", strings.Join(changed, ", ")))
+	}
+
+	if inCluster, hasEntrance := site.(ingress.ClusterSite); hasEntrance {
+		notes, refusals, err := inCluster.ReviewCluster(ctx, change.Settings)
+		review.Notes = append(review.Notes, planline.Notes(notes)...)
+		review.Blockers = append(review.Blockers, refusals...)
+
+		return review, err
 	}
 
 	needsUpgrade, err := site.NeedsUpgrade(ctx)

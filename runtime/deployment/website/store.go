@@ -1,4 +1,4 @@
-// Package website keeps an application reachable through the proxy of one server.
+// Package website keeps an application reachable through its proxy, on one server or in a cluster.
 //
 // Package ingress decides which requests go where. This package applies those decisions while a deployment runs, and
 // stores what the proxy serves.
@@ -35,7 +35,7 @@ type Store struct {
 }
 
 func (s Store) read() (servedSite, error) {
-	if !target.OnOneServer(s.Target) {
+	if !target.HasProxy(s.Target) {
 		return servedSite{}, nil
 	}
 	return jsonfile.Read[servedSite](s.File, servedFormat)
@@ -65,7 +65,7 @@ func (s Store) ServerName() string {
 // Settings returns the settings of the environment that concern HTTP clients. The files of a stored release get the
 // names that the proxy serves now.
 func (s Store) Settings(isStoredRelease bool) (ingress.Settings, error) {
-	keys := target.ServerSettings(s.Target)
+	keys := ingress.KeysOf(s.Target)
 
 	if current, _ := s.read(); current.Version != 0 && isStoredRelease {
 		web := keys[targetkeys.Web]
@@ -101,5 +101,5 @@ func (s Store) URLs(properties map[string]string) (urls []string) {
 
 // wantedKeys returns the ingress.SiteKeys of the environment.
 func (s Store) wantedKeys() map[string]string {
-	return ingress.SiteKeys(target.ServerSettings(s.Target))
+	return ingress.SiteKeys(ingress.KeysOf(s.Target))
 }

@@ -1,7 +1,10 @@
 package setup
 
 import (
+	"cmp"
 	"regexp"
+	"slices"
+	"strings"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/model"
@@ -36,12 +39,47 @@ func (a Application) clusterImages(k Kind) (hasImages, built bool) {
 	return hasImages, built
 }
 
-// clusterQuestions returns the question for the registry. It is optional, because scripts add the key afterwards.
-func (a Application) clusterQuestions(k Kind, ownAnswers target.Answers) []target.Question {
-	if some, _ := a.clusterImages(k); some || (k.isCluster() && ownAnswers[TopicRegistry] != "") {
-		return []target.Question{{Topic: TopicRegistry, Optional: true}}
+// withDomainQuestion returns the questions of the handler. For a cluster it adds the question for the domain, before
+// those that depend on it.
+func withDomainQuestion(d Draft) []target.Question {
+	questions := slices.Clone(d.offer.Questions)
+	if !d.Kind.isCluster() {
+		return questions
 	}
-	return nil
+
+	at := slices.IndexFunc(questions, func(q target.Question) bool { return q.Topic == target.TopicIngress })
+	if at < 0 {
+		at = len(questions)
+	}
+
+	return slices.Insert(questions, at, target.Question{Topic: TopicDomain, Optional: true})
+}
+
+// clusterQuestions returns the questions for the registry and the backups. The registry is optional, because scripts
+// add the key afterwards.
+func (a Application) clusterQuestions(k Kind, ownAnswers target.Answers) (questions []target.Question) {
+	if !k.isCluster() {
+		return nil
+	}
+
+	if some, _ := a.clusterImages(k); some || ownAnswers[TopicRegistry] != "" {
+		questions = append(questions, target.Question{Topic: TopicRegistry, Optional: true})
+	}
+
+	return append(questions, target.Question{Topic: TopicBackup, Optional: true})
+}
+
+// checkCluster validates the answers that only a cluster needs, and those that it shares with one server.
+func (a Application) checkCluster(d Draft, ownAnswers target.Answers) error {
+	if !d.Kind.isCluster() {
+		return nil
+	}
+
+	if strings.HasPrefix(ownAnswers[TopicBackup], "/") {
+		return a.mistake(TopicBackup, "a cluster has no folder that outlives it; write sftp://USER@HOST/DIR or s3://HOST/BUCKET")
+	}
+
+	return cmp.Or(a.checkRegistry(d), a.checkDomain(ownAnswers[TopicDomain]), a.checkBackup(ownAnswers[TopicBackup]))
 }
 
 // registryName matches an image name without its last part (see the grammar in distribution/reference).
@@ -56,12 +94,17 @@ func (a Application) checkRegistry(d Draft) error {
 	return nil
 }
 
-// describeCluster returns a warning for the summary if a cluster needs a registry and has none.
-func (a Application) describeCluster(d Draft) []string {
+// describeCluster returns the warnings for the summary about what a cluster lacks.
+func (a Application) describeCluster(d Draft) (lines []string) {
 	if _, built := a.clusterImages(d.Kind); built && d.Value(TopicRegistry) == "" {
-		return []string{a.translate("The model builds images: without a registry, it cannot be deployed.")}
+		lines = append(lines, a.translate("The model builds images: without a registry, it cannot be deployed."))
 	}
-	return nil
+
+	for _, lack := range d.offer.Lacks {
+		lines = append(lines, a.translate("Warning: %s.", lack))
+	}
+
+	return lines
 }
 
 // writeCluster adds the lines about images to the target of a cluster.

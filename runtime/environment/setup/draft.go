@@ -124,6 +124,10 @@ func (a Application) Propose(ctx context.Context, last Draft, answers target.Ans
 		handlerAnswers[target.TopicManager] = ownAnswers[TopicManager]
 	}
 
+	if domain := ownAnswers[TopicDomain]; d.Kind.isCluster() && domain != "" {
+		handlerAnswers[TopicDomain] = domain
+	}
+
 	d.layout = layoutOf(d.Kind, d.size, ownAnswers, handlerAnswers[target.TopicHosts])
 
 	if o := d.offer; o == nil || o.err != nil ||
@@ -134,7 +138,7 @@ func (a Application) Propose(ctx context.Context, last Draft, answers target.Ans
 	name := target.Question{Topic: TopicName, Value: freeName("staging", environment.List(a.Dir))}
 	ownQuestions := slices.Concat(a.layoutQuestions(d.layout),
 		a.ownQuestions(d, ownAnswers), protectionQuestions(d, ownAnswers), alertQuestions(d, ownAnswers))
-	for _, q := range slices.Concat([]target.Question{name}, d.offer.Questions, ownQuestions) {
+	for _, q := range slices.Concat([]target.Question{name}, withDomainQuestion(d), ownQuestions) {
 		about := describeTopic(q.Topic)
 		q.Value = cmp.Or(ownAnswers[q.Topic], q.Value)
 		d.Fields = append(d.Fields, Field{q, a.translate(about.Label), a.translate(about.Hint)})
@@ -266,7 +270,7 @@ func (a Application) checkDraft(d Draft, ownAnswers target.Answers) (warnings []
 		}
 	}
 
-	if err := cmp.Or(a.checkRegistry(d), a.checkProtection(d), a.checkAlerts(d)); err != nil {
+	if err := cmp.Or(a.checkCluster(d, ownAnswers), a.checkProtection(d), a.checkAlerts(d)); err != nil {
 		return nil, err
 	}
 

@@ -175,7 +175,12 @@ func (a Application) checkServer(d Draft, ownAnswers target.Answers) error {
 		return a.mistake(target.TopicEndpoint, "for one server on another host, use --on ssh --hosts USER@HOST")
 	}
 
-	for _, name := range targetkeys.Items(ownAnswers[TopicDomain]) {
+	return cmp.Or(a.checkDomain(ownAnswers[TopicDomain]), a.checkBackup(ownAnswers[TopicBackup]))
+}
+
+// checkDomain rejects the first name that cannot get a certificate.
+func (a Application) checkDomain(names string) error {
+	for _, name := range targetkeys.Items(names) {
 		if _, err := netip.ParseAddr(name); err == nil {
 			return a.mistake(TopicDomain, "%s is an address; without a domain, the server answers there with HTTP",
 				name)
@@ -187,7 +192,7 @@ func (a Application) checkServer(d Draft, ownAnswers target.Answers) error {
 		}
 	}
 
-	return a.checkBackup(ownAnswers[TopicBackup])
+	return nil
 }
 
 // checkBackup rejects a backup location that a plan would reject. The error does not repeat the location, because it
@@ -364,9 +369,13 @@ func ProviderOf(e environment.Environment) map[string]string {
 func (t *propertiesBuilder) writeServer(d Draft) {
 	t.section("The target provides one server. It runs the manager, and all machines as containers.")
 	t.set(targetkeys.OneServer, "true")
+	t.writeSharedKeys(d, "The names of the application, with HTTPS. They must lead to the server.")
+}
 
+// writeSharedKeys adds the lines that one server and clusters have in common.
+func (t *propertiesBuilder) writeSharedKeys(d Draft, aboutDomain i18n.Text) {
 	if domain := d.Value(TopicDomain); domain != "" {
-		t.comment("The names of the application, with HTTPS. They must lead to the server.")
+		t.comment(aboutDomain)
 		t.set(targetkeys.Domain, domain)
 	}
 

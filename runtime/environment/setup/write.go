@@ -215,6 +215,10 @@ func (a Application) environmentText(d Draft, targetName string) string {
 		t.set(config.KeyMounts, config.MountsCopy)
 	}
 
+	if d.Kind.isCluster() {
+		t.writeSharedKeys(d, "The names of the application, with HTTPS. They must lead to the ingress controller.")
+	}
+
 	if !d.oneServer() && d.Kind.Handler == "docker" {
 		t.writePageCheck()
 	}

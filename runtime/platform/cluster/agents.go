@@ -117,27 +117,23 @@ func connect(_ context.Context, from platform.Provider, m platform.Manager) (pla
 
 	m.Target = map[string]string{target.ManagerAddress: p.managerAddress()}
 
-	port, err := join.ConnectContainers(p, m, os.DirFS(p.agents.dir))
+	proxies := &proxies{dir: m.Dir, finder: m.Programs, log: m.Log, agentsFS: os.DirFS(p.agents.dir)}
+	port, err := join.ConnectContainers(p, m, join.Containers{Plain: proxies, Guest: proxies.serveReplica})
 	if err != nil {
 		return nil, err
 	}
 
-	closed := make(chan struct{})
-	var pruning sync.WaitGroup
-	pruning.Go(func() {
-		select {
-		case <-m.Ready:
-			if err := p.agents.prune(slices.Collect(maps.Keys(m.Machines()))); err != nil {
-				m.Log.Warn("remove earlier agents", "error", err)
-			}
-		case <-closed:
-		}
-	})
+	proxies.passFor = port.PassFor
+	p.proxies.Store(proxies)
 
-	return connection{port, p.agents, sync.OnceFunc(func() {
-		close(closed)
-		pruning.Wait()
-	})}, nil
+	ctx, cancel := context.WithCancel(context.Background())
+	var upkeep sync.WaitGroup
+	upkeep.Go(func() { p.keepUp(ctx, m) })
+
+	return connection{port, p.agents, func() {
+		cancel()
+		upkeep.Wait()
+	}}, nil
 }
 
 // Route returns the broker settings for the agent of a machine. It also retains the current agents for that machine.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/roboconf/workbench/docker/hostimage"
@@ -20,6 +21,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/ingress"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
@@ -53,11 +55,13 @@ func Platform(name string, noun i18n.Text, engine func() Engine) platform.Platfo
 type provider struct {
 	platform.Deployment
 	engine    Engine
-	agents    agentStore // empty unless this process is the manager
+	agents    agentStore              // empty unless this process is the manager
+	proxies   atomic.Pointer[proxies] // nil unless this process is the manager
 	locations locationCache
 }
 
 var _ interface {
+	ingress.Provider
 	platform.Definer
 	platform.HostUser
 	platform.Locator
@@ -77,6 +81,10 @@ func (p *provider) Close() { p.engine.Close() }
 
 // Remove removes what the deployment created, except for its volumes.
 func (p *provider) Remove(ctx context.Context) (err error) {
+	if err := p.Site("").Remove(ctx); err != nil { // In a swarm, the proxy keeps the network in use.
+		return err
+	}
+
 	for _, properties := range p.Targets() {
 		known, failed := p.Secrets.Resolve(properties)
 		if failed == nil { // fail fast, so that a refused push does not wait for an unreachable engine
@@ -142,6 +150,10 @@ func (p *provider) Properties(m manager.Machine, _ []string) map[string]string {
 		addRecipeImage(all, plain)
 	}
 
+	if target.HasProxy(p.Target) {
+		trustProxy(all)
+	}
+
 	copyNonEmpty(all, map[string]string{
 		cluster.MemoryKey:     cmp.Or(all[cluster.MemoryKey], plain[modelMemory]),
 		cluster.AgentsKey:     p.agents.String(),
@@ -195,7 +207,13 @@ func (p *provider) Uses(properties map[string]string, where func(key string) str
 func (p *provider) Check(ctx context.Context, c platform.Check) (i18n.Text, []api.Requirement) {
 	place := p.engine.Place(c.Properties)
 	probe := func(properties map[string]string) error { return p.engine.Probe(ctx, properties) }
-	return place, []api.Requirement{c.Probe(place, probe)}
+	needs := []api.Requirement{c.Probe(place, probe)}
+
+	if needs[0].Problem == "" && c.Element == "" && target.HasProxy(p.Target) {
+		needs = append(needs, p.checkEntrance(ctx)...)
+	}
+
+	return place, needs
 }
 
 // Shell runs a command in the container of a machine, and returns its exit code.

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-var _ ingress.Provider = (*Provider)(nil)
+var _ ingress.ServerProvider = (*Provider)(nil)
 
 // Site returns the configuration of an application in the proxy of the engine. It does not contact the engine
 // yet.
@@ -49,10 +49,10 @@ func (p *Provider) proxySite(app string) proxysite.Site {
 	}
 }
 
-// Gateway implements ingress.Provider.
+// Gateway implements ingress.ServerProvider.
 func (p *Provider) Gateway() netip.Addr { return p.gateway }
 
-// RemoveCertificates implements ingress.Provider.
+// RemoveCertificates implements ingress.ServerProvider.
 func (p *Provider) RemoveCertificates(ctx context.Context) error {
 	proxy, err := p.machines.Proxy(ctx)
 	if err != nil {

@@ -29,6 +29,10 @@ type Backend struct {
 	// Dependencies and Suppliers are the services without which the backend answers with errors.
 	Dependencies []Dependency
 	Suppliers    []Supplier
+	// Activities describes the Instances, the Dependencies and the Suppliers.
+	Activities []Activity
+	// IsLost is set if its machine has been silent for so long that its exports are withdrawn.
+	IsLost bool
 }
 
 // Needs reports whether stopping the instance at path may close the backend's port.
@@ -113,6 +117,17 @@ func newBackend(app api.App, machine string, address netip.AddrPort) Backend {
 		if st.State == lifecycle.DeployedStarted && !slices.ContainsFunc(onMachine, stops) {
 			b.Weight = *cmp.Or(st.Weight, new(exportedNumber(app, st.Path, rollout.WeightVariable, 1)))
 			b.Ready = b.Weight > 0
+		}
+
+		b.IsLost = b.IsLost || (st.Unreachable != nil && st.Unreachable.Withdrawn)
+	}
+
+	for _, st := range app.Statuses {
+		isSupplier := slices.ContainsFunc(b.Suppliers, func(s Supplier) bool { return s.Path == st.Path })
+		isDependency := slices.ContainsFunc(b.Dependencies, func(d Dependency) bool { return d.Path == st.Path })
+
+		if isSupplier || isDependency || slices.Contains(b.Instances, st.Path) {
+			b.Activities = append(b.Activities, activityOf(st))
 		}
 	}
 

@@ -36,6 +36,8 @@ type Certificate struct {
 	Own bool
 	// Failure is the cause of the last failed attempt to get a new certificate, if it is known.
 	Failure string
+	// Advice says what to do about a problem. It replaces the advice for one server.
+	Advice i18n.Text
 }
 
 // IsOverdue reports whether a certificate is in the last fifth of its lifetime, and within maxNotice of its expiry. The
@@ -64,6 +66,8 @@ func (c Certificate) problem(now time.Time) i18n.Text {
 	}
 
 	switch {
+	case c.Advice != "":
+		return i18n.Join("; ", state, c.Advice)
 	case c.Own:
 		return i18n.Textf("%s; replace the files of tls.certificate and tls.key on the server", state)
 	case c.Failure != "":

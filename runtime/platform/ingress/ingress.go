@@ -1,4 +1,4 @@
-// Package ingress decides how visitors reach an application on one server.
+// Package ingress decides how visitors reach an application on one server or in a cluster.
 package ingress
 
 import (
@@ -26,10 +26,15 @@ const (
 	HTTPSPort = 443
 )
 
-// Provider is a platform.Provider whose host has a proxy.
+// Provider is a platform.Provider that has a proxy.
 type Provider interface {
 	// Site returns the configuration of an application in that proxy.
 	Site(app string) Site
+}
+
+// ServerProvider is the Provider of one server.
+type ServerProvider interface {
+	Provider
 	// Gateway returns the address from which the proxy connects to machines.
 	Gateway() netip.Addr
 	// RemoveCertificates removes the data of the proxy, unless it still serves an application.
@@ -80,6 +85,9 @@ type Settings struct {
 	Trusted          []netip.Prefix
 
 	NoCompression, NoRequestLog bool
+	// InCluster is set if the proxy is behind the ingress controller of a cluster.
+	InCluster bool
+
 	// SkipUnknownRoutes is set for an earlier release, which may lack the service of a later route.
 	SkipUnknownRoutes bool
 }
@@ -87,7 +95,7 @@ type Settings struct {
 // siteKeys are the keys that Site.Serve applies, besides routes and redirects.
 var siteKeys = []string{
 	targetkeys.Domain, targetkeys.TLSEmail, targetkeys.TLSACME, targetkeys.TLSRoots, targetkeys.TLSCertificate,
-	targetkeys.TLSKey, targetkeys.TrustedProxies, targetkeys.Compression, targetkeys.RequestLog,
+	targetkeys.TLSKey, targetkeys.TrustedProxies, targetkeys.Compression, targetkeys.RequestLog, clusterKey,
 }
 
 // SiteKeys returns those among the keys of an environment that Site.Serve applies.
@@ -109,7 +117,7 @@ var (
 	plainWord = regexp.MustCompile(`^[\w.:/@+=?&%~\[\]-]*$`)
 )
 
-// Read parses the result of target.ServerSettings.
+// Read parses the result of KeysOf.
 func Read(keys map[string]string) (s Settings, err error) {
 	s = Settings{
 		Web:         keys[targetkeys.Web],
@@ -118,6 +126,7 @@ func Read(keys map[string]string) (s Settings, err error) {
 		Directory:   cmp.Or(keys[targetkeys.TLSACME], targetkeys.Default(targetkeys.Server, targetkeys.TLSACME)),
 		Certificate: keys[targetkeys.TLSCertificate],
 		Key:         keys[targetkeys.TLSKey],
+		InCluster:   keys[clusterKey] != "",
 	}
 
 	s.CheckPath = keys[targetkeys.WebCheck]
@@ -125,7 +134,12 @@ func Read(keys map[string]string) (s Settings, err error) {
 		return s, i18n.Errorf("web.check: %q is not a path such as / or /health", s.CheckPath)
 	}
 
-	site, mistakes := webrules.Parse(keys)
+	parse := webrules.Parse
+	if s.InCluster {
+		parse = webrules.ParseForCluster
+	}
+
+	site, mistakes := parse(keys)
 	if len(mistakes) > 0 {
 		return s, i18n.Errorf("%s: %s", mistakes[0].Key, diag.Translatable(mistakes[0].Reason.In))
 	}

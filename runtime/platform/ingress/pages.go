@@ -3,9 +3,9 @@ package ingress
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/config/webrules"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/plugin/program"
@@ -101,7 +101,7 @@ func (s Settings) routedPageChecks(
 			own.CheckPath = route.Path + s.CheckPath
 		}
 		if route.Host != "" {
-			own.Names = []string{strings.Replace(route.Host, "*", "www", 1)}
+			own.Names = []string{webrules.Example(route.Host)}
 		}
 
 		maps.Copy(pages, own.pageChecks(t, machines, routed[route.Service]))

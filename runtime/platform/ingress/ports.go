@@ -97,12 +97,17 @@ func toLoopbackPort(p model.PublishedPort) model.PublishedPort {
 func (s Settings) portProperties(ports []model.PublishedPort, webPort uint16) map[string]string {
 	var list []model.PublishedPort
 	for _, p := range ports {
-		if s.isPublic(p) {
+		switch {
+		case s.isPublic(p):
 			p.Address = netip.IPv4Unspecified()
 			p.Host = outerPort(p).Number
 			p.HostLast = 0
 			list = append(list, p)
-		} else if p.Machine != webPort || p.Protocol != "tcp" {
+		case p.Machine == webPort && p.Protocol == "tcp":
+			// Visitors only reach it through the proxy.
+		case s.InCluster: // Its target decides what is published.
+			list = append(list, p)
+		default:
 			list = append(list, toLoopbackPort(p))
 		}
 	}

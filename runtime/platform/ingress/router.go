@@ -41,6 +41,10 @@ type Router struct {
 	awaited map[string]replacement
 	// interrupted holds the suppliers that requests wait for, by path.
 	interrupted map[string]interruption
+	// departed holds the instances that a cluster has begun to move, by path. moves holds until when the requests for
+	// a service may wait for such instances.
+	departed map[string]interruption
+	moves    map[string]time.Time
 }
 
 // replacement is a Dependency that is being replaced.
@@ -71,6 +75,10 @@ func (r *Router) Update(ctx context.Context, site Site, state func() State) erro
 			return err
 		}
 
+		if _, inCluster := site.(ClusterSite); inCluster && r.routed.Version == 0 {
+			r.resumeMoves(current)
+		}
+
 		r.routed = current
 		r.inSync = true
 	}
@@ -95,6 +103,8 @@ func (r *Router) nextRoutes(state State, now time.Time) upstream.Routes {
 	}
 
 	backends := byService(state.Backends)
+	r.endMoves(backends, now)
+
 	services := slices.AppendSeq([]string{upstream.Web}, maps.Keys(backends))
 	services = slices.AppendSeq(services, maps.Keys(r.routed.Services))
 
@@ -108,6 +118,8 @@ func (r *Router) nextRoutes(state State, now time.Time) upstream.Routes {
 		previous, hasPool := r.routed.Of(service)
 
 		switch {
+		case hasPool && !r.moves[service].IsZero():
+			next = next.With(service, previous.Held(now))
 		case ready != nil:
 			next = next.With(service, upstream.Pool{Servers: ready})
 		case !hasPool:
@@ -134,7 +146,14 @@ func (r *Router) nextRoutes(state State, now time.Time) upstream.Routes {
 
 // readyServers returns the servers of the backends that take new requests. The caller must hold the lock.
 func (r *Router) readyServers(backends []Backend) (ready []upstream.Server) {
+	// A lost machine may still serve, so it is the last resort.
+	hasOther := slices.ContainsFunc(backends, func(b Backend) bool { return b.Ready && !b.IsLost })
+
 	for _, b := range backends {
+		if r.hasDeparted(b) || (b.IsLost && hasOther) {
+			continue
+		}
+
 		waits := slices.ContainsFunc(b.Dependencies, r.isWaitingFor) || slices.ContainsFunc(b.Suppliers, r.isInterrupted)
 		if b.Ready && r.withdrawn[b.Machine].IsZero() && !waits {
 			ready = append(ready, b.Server)

@@ -47,11 +47,23 @@ type connection struct {
 
 // Connect opens the port by which the machines of any provider reach their manager.
 func Connect(_ context.Context, p platform.Provider, m platform.Manager) (platform.Connection, error) {
-	return ConnectContainers(p, m, nil)
+	return ConnectContainers(p, m, Containers{})
+}
+
+// Containers has the fields of Config that only a cluster needs.
+type Containers struct {
+	Plain fs.FS
+	Guest func(ctx context.Context, name string, conn net.Conn)
+}
+
+// Port is a connection that also admits guests.
+type Port interface {
+	platform.Connection
+	PassFor(name string) Pass
 }
 
 // ConnectContainers is Connect for machines that fetch their agent without TLS, see Config.Plain.
-func ConnectContainers(p platform.Provider, m platform.Manager, plain fs.FS) (platform.Connection, error) {
+func ConnectContainers(p platform.Provider, m platform.Manager, containers Containers) (Port, error) {
 	address := m.Target[target.ManagerAddress]
 	_, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -59,8 +71,8 @@ func ConnectContainers(p platform.Provider, m platform.Manager, plain fs.FS) (pl
 			m.Origin.Environment, target.ManagerAddress)
 	}
 
-	config := Config{Plain: plain, Agents: func() map[string][]byte { return nil }}
-	if plain == nil {
+	config := Config{Plain: containers.Plain, Guest: containers.Guest, Agents: func() map[string][]byte { return nil }}
+	if containers.Plain == nil {
 		config.Agents, err = Agents(m)
 		if err != nil {
 			return nil, err
@@ -106,6 +118,8 @@ func readAgents(d platform.Deployment) map[string][]byte {
 
 	return all
 }
+
+func (c *connection) PassFor(name string) Pass { return c.server.PassFor(name) }
 
 func (c *connection) Close() { c.server.Close() }
 

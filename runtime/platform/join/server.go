@@ -50,7 +50,9 @@ type Config struct {
 	Report func(machine string, problem error)
 	// Dial connects a machine to the broker.
 	Dial func(ctx context.Context, machine string) (net.Conn, error)
-	Log  *slog.Logger
+	// Guest serves the connection of a program that has shown the Pass for a name. It may be nil.
+	Guest func(ctx context.Context, name string, conn net.Conn)
+	Log   *slog.Logger
 	// Patience is how long a client may take to send a request, or to ask for the broker. Zero means 10 seconds.
 	Patience time.Duration
 	// Unknown is the maximum number of client connections that are not connected to the broker. Further clients wait.
@@ -179,7 +181,7 @@ func (s *Server) acceptLoop() {
 }
 
 // serveConn tells the protocol of a connection from its first bytes, and passes it to the plain download, the HTTP
-// server or the broker.
+// server, the broker or Config.Guest.
 func (s *Server) serveConn(conn net.Conn) {
 	defer context.AfterFunc(s.ctx, func() { _ = conn.Close() })()
 
@@ -202,6 +204,11 @@ func (s *Server) serveConn(conn net.Conn) {
 	}
 
 	_ = c.SetDeadline(time.Time{})
+
+	if string(word) == passWord {
+		s.serveGuest(whole)
+		return
+	}
 
 	if string(word) != "AMQP" { // AMQP 0-9-1, 4.2.2: the protocol header
 		s.httpConns.enqueue(whole)

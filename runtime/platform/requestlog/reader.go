@@ -3,6 +3,10 @@ package requestlog
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,6 +28,29 @@ type Source interface {
 	Segments() ([]Segment, error)
 	// Text returns the content of a segment from an offset on, or "" if the segment was deleted.
 	Text(s Segment, offset int64) (string, error)
+}
+
+// Folder is the Source of a log in a folder of this host.
+type Folder string
+
+// Segments returns the segments, of which a new log has none.
+func (f Folder) Segments() ([]Segment, error) {
+	segments, err := listSegments(string(f))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+
+	return segments, err
+}
+
+// Text implements Source.
+func (f Folder) Text(s Segment, offset int64) (string, error) {
+	text, err := os.ReadFile(filepath.Join(string(f), s.Name()))
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+
+	return string(text[min(offset, int64(len(text))):]), err
 }
 
 // Line is an entry with the position of its end.

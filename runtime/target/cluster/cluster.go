@@ -25,6 +25,7 @@ type Engine interface {
 	target.Relabeler
 	target.Proposer
 	target.VolumeKeeper
+	EntranceKeeper
 
 	// Place names the cluster of a target for users. It needs no network.
 	Place(properties map[string]string) i18n.Text
@@ -45,6 +46,7 @@ type Engine interface {
 // Review has the lines of a plan. They must not change while the cluster stays the same.
 type Review struct {
 	Installs i18n.Text   // the step that installs the manager; "" for none
+	Found    i18n.Text   // what the cluster has for an entrance; it is no line of a plan
 	Notes    []i18n.Text // what is created, and risks
 	Blockers []i18n.Text // what the engine would refuse, and what to do
 }

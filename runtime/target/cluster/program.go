@@ -89,7 +89,7 @@ func (w *Workload) configureProgram(p map[string]string, host, port string) {
 		Hostname:     p[ProgramHostnameKey],
 		OS:           system,
 		Architecture: cmp.Or(map[string]string{"x86_64": "amd64", "aarch64": "arm64"}[processor], processor),
-		Labels:       withoutPrefix(p, ProgramLabelPrefix),
+		Labels:       WithoutPrefix(p, ProgramLabelPrefix),
 		Installer: Installer{w.Image, []string{
 			"bash", "--norc", "-c", installScript(), "roboconf", host, port, p[AgentsKey], "", downloadFile, agentFile,
 		}},

@@ -85,7 +85,7 @@ type VolumeUsers map[string][]string
 
 func volumeUsersOf(p map[string]string) VolumeUsers {
 	users := VolumeUsers{}
-	for name, paths := range withoutPrefix(p, VolumeUsersPrefix) {
+	for name, paths := range WithoutPrefix(p, VolumeUsersPrefix) {
 		users[name] = targetkeys.Items(paths)
 	}
 

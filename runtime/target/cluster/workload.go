@@ -84,7 +84,7 @@ func WorkloadOf(s target.Spec) (w Workload, err error) {
 		Command:  []string{"bash", "--norc", "-c", bootScript, "roboconf", host, port, p[AgentsKey], SettingsFile},
 		Settings: settingsText(s),
 		Volumes:  volumesOf(p),
-		Labels:   withoutPrefix(p, LabelPrefix),
+		Labels:   WithoutPrefix(p, LabelPrefix),
 		Names:    targetkeys.Items(p[NamesKey]),
 		Service:  cmp.Or(p[ServiceKey], path.Base(s.Key.Scope)),
 		Replicas: cmp.Or(p[ReplicasKey], path.Base(s.Key.Scope)),
@@ -131,7 +131,7 @@ func invalid(s target.Spec, key string, err error) error {
 // settingsText returns the user data, with the environment variables as comments that process 1 reads. The variables
 // are passed this way because they may be secrets.
 func settingsText(s target.Spec) string {
-	variables := withoutPrefix(s.Properties, VariablePrefix)
+	variables := WithoutPrefix(s.Properties, VariablePrefix)
 	words := strings.NewReplacer("<application-name>", s.Key.App, "<scoped-instance-path>", s.Key.Scope)
 	for name, value := range variables {
 		variables[name] = words.Replace(value)
@@ -146,8 +146,8 @@ func settingsText(s target.Spec) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
-// withoutPrefix returns the properties whose keys have a prefix, with that prefix removed.
-func withoutPrefix(properties map[string]string, prefix string) map[string]string {
+// WithoutPrefix returns the properties whose keys have a prefix, with that prefix removed.
+func WithoutPrefix(properties map[string]string, prefix string) map[string]string {
 	found := map[string]string{}
 	for key, value := range properties {
 		if name, ok := strings.CutPrefix(key, prefix); ok && name != "" {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/runtime/target"
@@ -66,7 +67,45 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 		p.Settings = append(p.Settings, target.Setting{Key: cluster.ImageKey, Value: image})
 	}
 
+	if err == nil && answers[target.TopicDomain] != "" {
+		err = proposeEntrance(ctx, c, answers, &p)
+	}
+
 	return p, err
+}
+
+// proposeEntrance adds the questions and the settings for a domain to p.
+func proposeEntrance(ctx context.Context, c *kubeapi.Client, answers target.Answers, p *target.Proposal) error {
+	found, err := readEquipment(ctx, c)
+	if err != nil {
+		return err
+	}
+
+	p.Offer(target.TopicIngress, targetkeys.IngressClass, answers, found.classNames())
+	if found.knowsClasses && len(found.classes) == 0 {
+		p.Lacks = append(p.Lacks, lacksController)
+	}
+
+	var secrets []string
+	if answers[target.TopicIssuer] == "" {
+		secrets, err = findTLSSecrets(ctx, c, targetkeys.Items(answers[target.TopicDomain]))
+	}
+
+	// A certificate that the user has prepared for these names goes before an issuer.
+	secret := p.Offer(target.TopicTLSSecret, targetkeys.TLSSecret, answers, secrets)
+	if secret != "" {
+		found.issuers = nil
+	}
+
+	switch issuer := p.Offer(target.TopicIssuer, targetkeys.TLSIssuer, answers, found.issuers); {
+	case secret != "" || issuer != "":
+	case found.hasCertManager:
+		p.Lacks = append(p.Lacks, "no issuer of cert-manager was found, and no Secret with a certificate for the domain")
+	default:
+		p.Lacks = append(p.Lacks, "the cluster has no cert-manager, and no Secret with a certificate for the domain")
+	}
+
+	return err
 }
 
 // serviceTypeFor returns the type of Services for an answer to TopicPublish.

@@ -45,10 +45,11 @@ type dispatcher struct {
 
 // siteState is what the proxy keeps for a site between its requests.
 type siteState struct {
-	routes      watchedFile[upstream.Routes]
-	maintenance watchedFile[upstream.Maintenance]
+	routes      func() upstream.Routes
+	maintenance func() upstream.Maintenance
 	connections connections
-	requests    *requestlog.Writer
+	logRequest  func(requestlog.Entry)
+	flushLog    func()
 }
 
 // exchange is a request to a site, with its response.
@@ -73,13 +74,20 @@ func (d *dispatcher) stateOf(id string) *siteState {
 	prefix := filepath.Join(d.dir, id)
 	reportError := func(err error) { d.log.Printf("write the request log: %v", err) }
 
+	requests := requestlog.NewWriter(prefix+RequestsSuffix, reportError)
+	connections := newConnections(d.dial)
+
+	maintenance := &watchedFile[upstream.Maintenance]{path: prefix + upstream.MaintenanceSuffix}
+	routes := &watchedFile[upstream.Routes]{path: prefix + upstream.RoutesSuffix}
+	routes.onChange = connections.shared.CloseIdleConnections // A manager may be draining a machine.
+
 	state := &siteState{
-		connections: newConnections(d.dial),
-		requests:    requestlog.NewWriter(prefix+RequestsSuffix, reportError),
+		routes:      routes.value,
+		maintenance: maintenance.value,
+		connections: connections,
+		logRequest:  requests.Add,
+		flushLog:    requests.Flush,
 	}
-	state.maintenance.path = prefix + upstream.MaintenanceSuffix
-	state.routes.path = prefix + upstream.RoutesSuffix
-	state.routes.onChange = state.connections.shared.CloseIdleConnections // A manager may be draining a machine.
 
 	stored, _ := d.states.LoadOrStore(id, state)
 
@@ -89,17 +97,22 @@ func (d *dispatcher) stateOf(id string) *siteState {
 // flushLogs writes the entries of all request logs that still wait.
 func (d *dispatcher) flushLogs() {
 	for _, state := range d.states.Range {
-		state.(*siteState).requests.Flush()
+		state.(*siteState).flushLog()
 	}
 }
 
 // serve answers a request for a host of a site, and logs it.
 func (d *dispatcher) serve(w http.ResponseWriter, r *http.Request, site Site, host Host) {
+	d.serveWith(w, r, site, host, d.stateOf(site.ID))
+}
+
+// serveWith is like serve for a site whose state does not come from files.
+func (d *dispatcher) serveWith(w http.ResponseWriter, r *http.Request, site Site, host Host, state *siteState) {
 	x := &exchange{
 		response: &response{sent: countingWriter{ResponseWriter: w}, request: r},
 		origin:   site.originOf(r),
 		site:     site,
-		state:    d.stateOf(site.ID),
+		state:    state,
 	}
 
 	if !site.NoCompression {
@@ -132,7 +145,7 @@ func (d *dispatcher) answer(x *exchange, host Host) {
 		return
 	}
 
-	m := x.state.maintenance.value()
+	m := x.state.maintenance()
 	if m.IsOn() && !x.isCheck() && !containsAddress(m.Allow, x.client) {
 		respondMaintenance(x, m)
 		return
@@ -161,7 +174,7 @@ func (x *exchange) findRule(name string) webrules.Rule {
 			continue
 		}
 
-		if _, isActive := x.state.routes.value().Of(rule.Service); isActive || rule.Redirect != nil {
+		if _, isActive := x.state.routes().Of(rule.Service); isActive || rule.Redirect != nil {
 			return rule
 		}
 
@@ -241,7 +254,7 @@ func (d *dispatcher) forward(x *exchange, rule webrules.Rule) {
 	x.service = cmp.Or(rule.Service, requestlog.Web)
 
 	pool := func() upstream.Pool {
-		pool, _ := x.state.routes.value().Of(rule.Service)
+		pool, _ := x.state.routes().Of(rule.Service)
 		return pool
 	}
 
@@ -314,7 +327,7 @@ func (x *exchange) logRequest(began time.Time) {
 	r := x.request
 	now := time.Now()
 
-	x.state.requests.Add(requestlog.Entry{
+	x.state.logRequest(requestlog.Entry{
 		Time:      now.UTC(),
 		Client:    x.client.String(),
 		Method:    truncate(r.Method, maxLoggedWord),

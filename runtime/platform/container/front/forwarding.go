@@ -29,6 +29,9 @@ type origin struct {
 	client    netip.Addr // the peer, or the address for which trusted proxies act
 	isTrusted bool       // the peer is a trusted proxy
 	scheme    string     // the scheme that the client has used
+	// isFromCDN is set if the request has passed one of Site.Trusted. An ingress controller alone passes on headers
+	// such as CF-Connecting-IP as the client has made them up.
+	isFromCDN bool
 }
 
 // originOf returns the origin of a request to the site.
@@ -36,10 +39,14 @@ func (s Site) originOf(r *http.Request) origin {
 	remote, _ := netip.ParseAddrPort(r.RemoteAddr) // no network contains the zero address
 	o := origin{peer: remote.Addr().WithZone("").Unmap(), scheme: "http"}
 	o.client = o.peer
-	o.isTrusted = containsAddress(s.Trusted, o.peer)
+	o.isTrusted = s.isBehindIngress || containsAddress(s.Trusted, o.peer)
+
+	o.isFromCDN = containsAddress(s.Trusted, o.peer)
 
 	// Another proxy in front of this one may have terminated TLS.
-	if r.TLS != nil || (o.isTrusted && r.Header.Get("X-Forwarded-Proto") == "https") {
+	// Traefik calls the scheme of a WebSocket wss.
+	forwarded := r.Header.Get("X-Forwarded-Proto")
+	if r.TLS != nil || (o.isTrusted && (forwarded == "https" || forwarded == "wss")) {
 		o.scheme = "https"
 	}
 
@@ -49,13 +56,16 @@ func (s Site) originOf(r *http.Request) origin {
 
 	// Each proxy appends its peer. Everything before the first untrusted address is only a claim of that client.
 	chain := cmp.Or(strings.Join(r.Header["X-Forwarded-For"], ","), r.Header.Get("X-Real-Ip"))
+	isTrusted := true
 	for _, item := range slices.Backward(strings.Split(chain, ",")) {
 		address := parseForwardedAddress(strings.TrimSpace(item))
-		if !address.IsValid() || !containsAddress(s.Trusted, o.client) {
+		if !address.IsValid() || !isTrusted {
 			break
 		}
 
 		o.client = address
+		isTrusted = containsAddress(s.Trusted, address)
+		o.isFromCDN = o.isFromCDN || isTrusted
 	}
 
 	return o
@@ -82,7 +92,7 @@ func (o origin) setHeaders(out http.Header, in *http.Request) {
 	for name := range out {
 		// CGI, WSGI and PHP do not tell X_Real_IP from X-Real-IP. No proxy writes it that way.
 		hasUnderscore := strings.Contains(name, "_")
-		if (!o.isTrusted || hasUnderscore) && isForwardingHeader(strings.ReplaceAll(name, "_", "-")) {
+		if (!o.isFromCDN || hasUnderscore) && isForwardingHeader(strings.ReplaceAll(name, "_", "-")) {
 			delete(out, name)
 		}
 	}

@@ -33,6 +33,9 @@ type Site struct {
 	NoWeb         bool            `json:"noWeb,omitempty"` // the requests to which no rule applies get 404
 	NoCompression bool            `json:"noCompression,omitempty"`
 	NoRequestLog  bool            `json:"noRequestLog,omitempty"`
+
+	// isBehindIngress is set if every connection comes from an ingress controller, which is trusted.
+	isBehindIngress bool
 }
 
 // Host is a name together with the source of its certificate. The zero value receives the HTTP requests for all other

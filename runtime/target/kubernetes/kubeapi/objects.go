@@ -131,11 +131,11 @@ type ServicePort struct {
 
 // ServiceStatus has the addresses of a load balancer.
 type ServiceStatus struct {
-	LoadBalancer struct{ Ingress []Ingress } `json:"loadBalancer,omitzero"`
+	LoadBalancer struct{ Ingress []Address } `json:"loadBalancer,omitzero"`
 }
 
-// Ingress is an address of a load balancer.
-type Ingress struct {
+// Address is an address of a load balancer.
+type Address struct {
 	IP       string `json:"ip,omitempty"`
 	Hostname string `json:"hostname,omitempty"`
 }
@@ -143,6 +143,7 @@ type Ingress struct {
 // Secret holds confidential files.
 type Secret struct {
 	Meta      `json:"metadata"`
+	Type      string            `json:"type,omitempty"`
 	Immutable bool              `json:"immutable,omitempty"`
 	Data      map[string][]byte `json:"data,omitempty"`
 }

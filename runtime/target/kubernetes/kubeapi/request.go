@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 )
@@ -26,12 +27,17 @@ type request struct {
 	method, verb      string // verb is the verb that a Role must allow
 	resource          Resource
 	name, subresource string
+	path              string // replaces the path of the resource
 	query             url.Values
 	contentType       string
 	body              []byte
 }
 
 func (c *Client) url(r request) string {
+	if r.path != "" {
+		return c.Server + r.path
+	}
+
 	path := "/api/v1"
 	if r.resource.Group != "" {
 		path = "/apis/" + r.resource.apiVersion()
@@ -173,6 +179,14 @@ func (c *Client) listAllPages(ctx context.Context, r request) (items []json.RawM
 	}
 }
 
+// HasGroup reports whether the server has an API group, such as that of an add-on. Every user may ask for that.
+func (c *Client) HasGroup(ctx context.Context, group string) (bool, error) {
+	var found struct{ Groups []Named }
+	err := c.sendAndDecode(ctx, request{method: http.MethodGet, verb: "get", path: "/apis"}, &found)
+
+	return slices.Contains(found.Groups, Named{Name: group}), err
+}
+
 // Manifest returns an object as JSON, with its kind and version.
 func Manifest(o Object) []byte {
 	fields, _ := json.Marshal(o) // objects have only plain fields
@@ -276,8 +290,16 @@ func (c *Client) Patch(ctx context.Context, o Object, change Change) error {
 
 // Delete requests the removal of an object and of the objects that it owns. It succeeds if the object does not exist.
 // If o has a UID, a newer object of the same name is left alone.
-func (c *Client) Delete(ctx context.Context, o Object) error {
-	options := `{"propagationPolicy":"Background"`
+func (c *Client) Delete(ctx context.Context, o Object) error { return c.delete(ctx, o, "") }
+
+// DeleteWithin is like Delete, and gives the containers of a pod only some seconds to exit. With 0, the pod disappears
+// without waiting for its node, which may still run it.
+func (c *Client) DeleteWithin(ctx context.Context, o Object, seconds int) error {
+	return c.delete(ctx, o, fmt.Sprintf(`,"gracePeriodSeconds":%d`, seconds))
+}
+
+func (c *Client) delete(ctx context.Context, o Object, moreOptions string) error {
+	options := `{"propagationPolicy":"Background"` + moreOptions
 	if uid := o.Metadata().UID; uid != "" {
 		options += fmt.Sprintf(`,"preconditions":{"uid":%q}`, uid)
 	}

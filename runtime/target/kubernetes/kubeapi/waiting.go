@@ -19,6 +19,12 @@ func (p *Pod) Runs() bool {
 		!slices.ContainsFunc(p.Status.ContainerStatuses, waits)
 }
 
+// IsStrandedOnLostNode reports whether the cluster has evicted a pod from a node that does not answer, and waits for
+// that node to confirm it (pkg/controller/tainteviction in Kubernetes).
+func (p *Pod) IsStrandedOnLostNode() bool {
+	return p.Deleted() && (p.isNodeLost() || p.Condition("DisruptionTarget").Reason == "DeletionByTaintManager")
+}
+
 // Ended reports whether the containers of a pod will never run again.
 func (p *Pod) Ended() bool { return p.Status.Phase == "Succeeded" || p.Status.Phase == "Failed" }
 
