@@ -1,10 +1,6 @@
 package target
 
-import (
-	"strings"
-
-	"github.com/roboconf/workbench/internal/config/targetkeys"
-)
+import "strings"
 
 // ServerPrefix is the prefix that the keys of targetkeys.Server have in the properties of an environment.
 const ServerPrefix = "server:"
@@ -16,13 +12,13 @@ func OnOneServer(environment map[string]string) bool {
 
 // InCluster reports whether the machines of an environment are in a cluster.
 func InCluster(environment map[string]string) bool {
-	handler, _ := targetkeys.Find(environment["handler"])
-	return handler.IsCluster()
+	handler := strings.ToLower(environment["handler"])
+	return handler == "kubernetes" || handler == "swarm"
 }
 
 // HasProxy reports whether visitors reach an environment through our proxy. A cluster only has one for a domain.
 func HasProxy(environment map[string]string) bool {
-	return OnOneServer(environment) || (InCluster(environment) && environment[ServerPrefix+targetkeys.Domain] != "")
+	return OnOneServer(environment) || (InCluster(environment) && environment[ServerPrefix+"domain"] != "")
 }
 
 // ServerSettings returns the keys of targetkeys.Server that an environment sets, under the names that they have in its

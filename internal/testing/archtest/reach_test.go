@@ -180,7 +180,7 @@ var mayReach = []importRule{
 	{"docker/hostimage", leaf, ""},
 	{"docker/hostport", "it decides about ports, and knows no engine", values + "internal/sys/atomicfile"},
 	{"docker/swarm", "it creates services; the caller decides what runs in them", values + engine + clouds + `
-		docker/... runtime/bus runtime/target/cluster runtime/plugin/program`},
+		docker/... runtime/bus runtime/target/cluster runtime/plugin/program internal/config/webrules`},
 	{"docker/transfer", leaf, "github.com/klauspost/compress github.com/opencontainers/... github.com/vbatts/tar-split"},
 	{"docs/reference", leaf, ""},
 	{"e2e", "it finds programs, and every end-to-end test imports it", "internal/testing/testenv"},
@@ -537,10 +537,16 @@ var mayReach = []importRule{
 		runtime/managerd/preferences runtime/platform/... runtime/target/cloud runtime/plugin/mounts runtime/deployment/offsite
 		runtime/deployment/backup
 		runtime/target/ssh runtime/target/userdata github.com/emersion/... golang.org/x/crypto golang.org/x/sys`},
-	{"runtime/platform/cluster", "cmd passes the engines in; images have the names of a lab", platformTypes + engine + `
+	{"runtime/platform/cluster", "cmd passes the engines in; images have the names of a lab", platformTypes + engine +
+		acme + sockets + `
+		runtime/platform/cluster/proxylink runtime/platform/container/front
 		docker docker/aptconfig docker/dockerfile docker/hostimage docker/hostport
 		internal/proxy runtime/platform/join runtime/target/cloud
 		runtime/target/cluster runtime/target/userdata`},
+	{"runtime/platform/cluster/proxylink", "it runs in the proxy of a cluster, and knows no engine", platformTypes + acme +
+		sockets + `
+		internal/proxy runtime/platform/container/front runtime/platform/join runtime/target/cloud
+		runtime/target/cluster runtime/target/userdata runtime/agentd/pid1`},
 	{"runtime/platform/container", "it adapts the container engine", platformTypes + engine + acme + sockets + `
 		docker/... runtime/platform/container/proxysite runtime/platform/container/front
 		runtime/platform/container/proxyd`},
@@ -594,16 +600,17 @@ var mayReach = []importRule{
 	{"runtime/target/azure/azuretest", "it is a fake that shares no code with the handler or its SDK", `
 		runtime/target runtime/target/cloud/cloudtest`},
 	{"runtime/target/cloud", "it has what the handlers of clouds share", clouds},
-	{"runtime/target/cluster", "it has what the handlers of clusters share", clouds + "runtime/agentd/pid1"},
+	{"runtime/target/cluster", "it has what the handlers of clusters share", clouds +
+		"runtime/agentd/pid1 internal/config/webrules"},
 	{"runtime/target/ec2", sdk, clouds + "github.com/aws/..."},
 	{"runtime/target/ssh", "it reaches hosts over SSH, and describes its keys for the editor too", `
 		runtime/target internal/proxy internal/config/targetkeys model/diag model/source golang.org/x/crypto
 		golang.org/x/sys model`},
 	{"runtime/target/kubernetes/...", "it creates objects in a cluster, and knows no manager", clouds + `
-		runtime/agentd/pid1 runtime/plugin/program
+		internal/config/webrules runtime/agentd/pid1 runtime/plugin/program
 		runtime/target/cluster runtime/target/kubernetes/... k8s.io/... github.com/coder/websocket go.yaml.in/yaml/v4`},
 	{"runtime/target/kubernetes/kubetest", "it holds the handler against a cluster or a recording", clouds + `
-		runtime/agentd/pid1 runtime/plugin/program runtime/target/... internal/testing/wait k8s.io/...
+		internal/config/webrules runtime/agentd/pid1 runtime/plugin/program runtime/target/... internal/testing/wait k8s.io/...
 		github.com/coder/websocket`},
 	{"runtime/target/openstack", sdk, clouds + "internal/shellword github.com/gophercloud/... go.yaml.in/yaml/v4"},
 	{"runtime/target/targettest", "it holds any handler against the contract, for tests", `
