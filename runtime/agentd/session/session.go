@@ -104,6 +104,10 @@ func (h *helper) serveRequest(ctx context.Context, dir string, q execwire.Reques
 	switch q.Mode {
 	case execwire.Flush:
 		return 0, h.flushRedis(ctx, dir, q.Args)
+	case execwire.Pause:
+		return h.pauseContainer(ctx, q.Args)
+	case execwire.Resume:
+		return 0, h.resumeContainer()
 	case execwire.Export:
 		return h.exportContext(dir, q.Path)
 	case execwire.FollowPools:
