@@ -17,6 +17,7 @@ import (
 
 	"github.com/roboconf/workbench/docker/transfer"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/target/staging"
 )
 
 // receivedRepository is the repository for images that came from another engine. Such an image has one tag in it for
@@ -78,7 +79,7 @@ var ErrNoSpace = i18n.Errorf("the disk of the server is too full")
 // checkSpace returns an error if layers of the given size do not fit on the engine's disk. The engine unpacks the
 // archive first, so the layers exist twice for a while.
 func (e *Engine) checkSpace(ctx context.Context, size int64) error {
-	needed := uint64(2*size + diskReserve)
+	needed := uint64(2*size + staging.DiskReserve)
 	if dir, free, known := e.Free(ctx); known && free < needed {
 		return i18n.Errorf("%w: %s has %d MB free, and needs %d MB", ErrNoSpace, dir, free>>20, needed>>20)
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/moby/moby/api/pkg/stdcopy"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/staging"
 )
 
 var _ target.BackupHandler = (*Handler)(nil)
@@ -98,12 +98,9 @@ func (s *stage) Run(ctx context.Context, script target.StageScript) error {
 	return s.runBash(ctx, script)
 }
 
-// diskReserve is the number of bytes that an image, a backup or a restore must leave free for the application.
-const diskReserve = 200 << 20
-
 func (s *stage) NeedRoom(ctx context.Context, bytes int64) error {
 	free, err := s.runForNumber(ctx, "df -B1 --output=avail /stage | tail -n 1")
-	if needed := bytes + diskReserve; err == nil && free < needed {
+	if needed := bytes + staging.DiskReserve; err == nil && free < needed {
 		return i18n.Errorf("the disk of the container engine is too full: %d MiB are needed, and %d MiB are free",
 			needed>>20, free>>20)
 	}
@@ -121,8 +118,7 @@ func (c *buildContainer) runForNumber(ctx context.Context, script string) (n int
 
 // runBash runs a script with bash, as target.Stage.Run specifies.
 func (c *buildContainer) runBash(ctx context.Context, s target.StageScript) error {
-	command := append([]string{"bash", "-euo", "pipefail", "-c", s.Text, "bash"}, s.Args...)
-	session, err := c.engine.startExec(ctx, c.id, client.ExecCreateOptions{Cmd: command, Env: s.Env})
+	session, err := c.engine.startExec(ctx, c.id, client.ExecCreateOptions{Cmd: staging.Command(s), Env: s.Env})
 	if err != nil {
 		return err
 	}
@@ -135,18 +131,14 @@ func (c *buildContainer) runBash(ctx context.Context, s target.StageScript) erro
 		sent <- err
 	}()
 
-	var stderr tailBuffer
+	var stderr staging.Tail
 	_, err = stdcopy.StdCopy(cmp.Or(s.Out, io.Discard), &stderr, session.Reader)
 	session.Close()
 	err = cmp.Or(ctx.Err(), err, <-sent)
 
 	result, inspectErr := c.engine.api.ExecInspect(ctx, session.id, client.ExecInspectOptions{})
 	if result.ExitCode != 0 {
-		lines := stderr.distinctLines()
-		if lines == nil {
-			lines = []string{exitError(result.ExitCode).Error()}
-		}
-		return &target.StageError{Code: result.ExitCode, Lines: lines}
+		return stderr.Failure(result.ExitCode)
 	}
 
 	if result.Running {
@@ -154,31 +146,4 @@ func (c *buildContainer) runBash(ctx context.Context, s target.StageScript) erro
 	}
 
 	return cmp.Or(err, inspectErr)
-}
-
-// tailBuffer is a writer that keeps only the last maxTailBytes bytes.
-type tailBuffer []byte
-
-const maxTailBytes = 4 << 10
-
-// distinctLines returns the non-empty lines in the buffer, without duplicates.
-func (b *tailBuffer) distinctLines() (list []string) {
-	for line := range strings.Lines(strings.ToValidUTF8(string(*b), "")) {
-		line = strings.Join(strings.Fields(line), " ")
-		if line != "" && !slices.Contains(list, line) {
-			list = append(list, line)
-		}
-	}
-
-	if len(*b) == maxTailBytes && len(list) > 1 { // the first line is truncated
-		return list[1:]
-	}
-
-	return list
-}
-
-func (b *tailBuffer) Write(p []byte) (int, error) {
-	all := append(*b, p...)
-	*b = all[max(0, len(all)-maxTailBytes):]
-	return len(p), nil
 }

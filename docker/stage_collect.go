@@ -4,13 +4,11 @@ import (
 	"archive/tar"
 	"cmp"
 	"context"
-	_ "embed"
 	"io"
 	"path"
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/mount"
@@ -19,10 +17,8 @@ import (
 	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/staging"
 )
-
-//go:embed stage_copy.sh
-var copyScript string
 
 // resumeScript unpauses the containers in its arguments when its input is closed, as happens after a crash of this
 // process, or two minutes after the first byte of input. Debian always has perl-base.
@@ -89,7 +85,7 @@ type backupPlan struct {
 	waiting []waitingPart
 	writers []machineContainer // the machines that must be paused
 
-	unsaved, omitted []i18n.Text // see target.Collected
+	staging.Gaps
 }
 
 // layerPart is a part of a backup that is stored in a container, not in a volume.
@@ -101,7 +97,7 @@ type layerPart struct {
 // addPart adds a part, and returns it with its folder name, which is the same in every backup. volume is the volume
 // that holds the part, or empty if there is none.
 func (plan *backupPlan) addPart(p target.BackupPart, volume string) target.BackupPart {
-	p.Dir = target.Key{App: p.Path, Scope: cmp.Or(p.Name, p.Folder)}.Name(maxNameLength)
+	p.Dir = staging.PartDir(p)
 
 	if !slices.Contains(plan.parts, p) {
 		plan.parts = append(plan.parts, p)
@@ -238,7 +234,7 @@ func (s *stage) Collect(ctx context.Context, o target.CollectOptions) (target.Co
 	}
 
 	err = s.copyAll(ctx, plan, o)
-	return target.Collected{Parts: plan.parts, Unsaved: plan.unsaved, Omitted: plan.omitted}, err
+	return target.Collected{Parts: plan.parts, Unsaved: plan.Unsaved, Omitted: plan.Omitted}, err
 }
 
 // copyAll copies all parts of a backup into the stage. It copies the volumes while their writers run, then pauses the
@@ -265,13 +261,8 @@ func (s *stage) copyAll(ctx context.Context, plan backupPlan, o target.CollectOp
 		}
 	}
 
-	for range 3 { // much may have changed during a long pass
-		start := time.Now()
-		if err := copier.copyVolumes(ctx, "running"); err != nil {
-			return err
-		} else if time.Since(start) < 5*time.Second {
-			break
-		}
+	if err := staging.CopyWhileRunning(func() error { return copier.copyVolumes(ctx, staging.Running) }); err != nil {
+		return err
 	}
 
 	return copier.whilePaused(ctx, plan.writers, o, func() error {
@@ -281,7 +272,7 @@ func (s *stage) copyAll(ctx context.Context, plan backupPlan, o target.CollectOp
 			work.Go(func() { errs[n] = s.copyLayer(ctx, p) })
 		}
 
-		err := copier.copyVolumes(ctx, "paused")
+		err := copier.copyVolumes(ctx, staging.Paused)
 		work.Wait()
 		return cmp.Or(err, cmp.Or(errs...))
 	})
@@ -307,12 +298,15 @@ func (s *stage) openCopier(
 	return s.startContainer(ctx, s.engine, "", program, host)
 }
 
-// copyVolumes runs copyScript for all mounted volumes in parallel. mode is "running" or "paused".
-func (c *buildContainer) copyVolumes(ctx context.Context, mode string) error {
+// copyVolumes runs staging.CopyScript for all mounted volumes in parallel.
+func (c *buildContainer) copyVolumes(ctx context.Context, mode staging.Mode) error {
 	const each = `shopt -s nullglob; cd ` + volumesDir + `; copies=()
-for v in *; do bash -c "$1" copy "$2" "$PWD/$v" "` + target.StageData + `/$v" "/stage/lists/$v" & copies+=($!); done
+for v in *; do
+	bash -c "$1" bash copy "$2" "$PWD/$v" "` + target.StageData + `/$v" "` + staging.ListsDir + `/$v" &
+	copies+=($!)
+done
 for copy in "${copies[@]}"; do wait "$copy"; done`
-	return c.runBash(ctx, target.StageScript{Text: each, Args: []string{copyScript, mode}})
+	return c.runBash(ctx, target.StageScript{Text: each, Args: []string{staging.CopyScript, string(mode)}})
 }
 
 // whilePaused pauses machines, calls do, and unpauses them. Their connections stay open, and their requests wait.

@@ -91,7 +91,7 @@ func TestDataOfRedisAreCopiedOrNamed(t *testing.T) {
 	} {
 		var plan backupPlan
 		plan.addFlushed(m, s)
-		if want != (counts{len(plan.layers), len(plan.unsaved), len(plan.omitted)}) {
+		if want != (counts{len(plan.layers), len(plan.Unsaved), len(plan.Omitted)}) {
 			t.Errorf("%+v: %+v", s, plan)
 		}
 	}

@@ -22,6 +22,8 @@ type BackupHandler interface {
 type StageOptions struct {
 	Folder    string // the host folder that scripts see at StageMount; "" for none
 	Exclusive bool   // wait until no other exclusive stage of the application is open
+	// Repository is set if scripts need restic and ssh. All stages have bash, gzip, and GNU's tar, find and coreutils.
+	Repository bool
 }
 
 // These are the folders of a Stage. StageData has a subfolder for each BackupPart.
@@ -31,8 +33,7 @@ const (
 	StageMount = "/repository"
 )
 
-// Stage is a temporary workspace next to the machines, in which restic and ssh are available. It is removed when this
-// process exits, at the latest.
+// Stage is a temporary workspace next to the machines. It is removed when this process exits, at the latest.
 type Stage interface {
 	// Run runs a bash script that stops at its first error. If the script fails, the error is a *StageError.
 	Run(ctx context.Context, s StageScript) error
@@ -44,6 +45,13 @@ type Stage interface {
 	NeedRoom(ctx context.Context, bytes int64) error
 	// Close removes the stage, even if ctx is canceled.
 	Close(ctx context.Context) error
+}
+
+// InstallChecker is a Stage that cannot install every backup.
+type InstallChecker interface {
+	// CheckInstall returns an error if Install would refuse the parts in the stage. It changes nothing, and the
+	// application may have machines.
+	CheckInstall(ctx context.Context, parts []BackupPart) error
 }
 
 // StageScript is a script with its arguments. In and Out may be nil.

@@ -41,7 +41,7 @@ const (
 		github.com/Masterminds/semver/v3 github.com/pelletier/go-toml/v2 golang.org/x/mod `
 	engine = dockerfiles + `
 		model/image model/properties model/near model/syntax model/tint runtime/agentd/pid1 runtime/patch/...
-		runtime/agentd/dbscan runtime/agentd/brokerlink runtime/target/userdata internal/secret
+		runtime/agentd/dbscan runtime/agentd/brokerlink runtime/target/userdata runtime/target/staging internal/secret
 		docker/transfer github.com/klauspost/compress github.com/pelletier/go-toml/v2 github.com/vbatts/tar-split
 		github.com/moby/... github.com/containerd/errdefs github.com/distribution/reference
 		github.com/docker/go-connections github.com/docker/go-units github.com/felixge/httpsnoop
@@ -378,6 +378,7 @@ var mayReach = []importRule{
 	{"runtime/agentd/session", "it runs commands like the services of the agent", values + probing + `
 		runtime/patch runtime/fsm runtime/agent runtime/plugin runtime/plugin/... runtime/agentd/redis
 		runtime/agentd/pid1 runtime/agentd/balancing`},
+	{"runtime/agentd/pause", leaf, ""},
 	{"runtime/agentd/redis", leaf, ""},
 	{"runtime/agentd/launch", "it starts the agent's program and stays as small as that", values + probing + `
 		runtime/agentd runtime/fsm runtime/agent runtime/eventloop runtime/bus runtime/bus/amqp
