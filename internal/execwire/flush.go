@@ -10,6 +10,8 @@ func NeedsFlush(process string) bool {
 // FlushReport is the output of the mode Flush. It is encoded with i18n.Marshal.
 type FlushReport struct {
 	Servers []Flushed `json:"servers"`
+	// HasDataFolder is set if an instance has a file in its $ROBOCONF_DATA_DIR.
+	HasDataFolder bool `json:"hasDataFolder,omitempty"`
 }
 
 // Flushed is the result of flushing one server.

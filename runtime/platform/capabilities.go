@@ -55,6 +55,12 @@ type Capabilities struct {
 	AddressKeeper AddressKeeper
 }
 
+// BackupMaker is a Provider whose handler cannot make backups by itself, because it does not know the environment.
+type BackupMaker interface {
+	// BackupHandler returns nil if the engine has no backups.
+	BackupHandler() target.BackupHandler
+}
+
 // CapabilitiesOf returns the capabilities of a provider. A nil provider has none.
 func CapabilitiesOf(provider Provider) Capabilities {
 	var c Capabilities
@@ -102,6 +108,10 @@ func CapabilitiesOf(provider Provider) Capabilities {
 	c.BackupHandler, _ = handler.(target.BackupHandler)
 	c.Priced, _ = handler.(target.Priced)
 	c.AddressKeeper, _ = handler.(AddressKeeper)
+
+	if maker, ok := provider.(BackupMaker); ok {
+		c.BackupHandler = maker.BackupHandler()
+	}
 
 	return c
 }

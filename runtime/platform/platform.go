@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/internal/sys/linuxbin"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -100,7 +101,9 @@ type Deployment struct {
 
 	// SourceOf returns the folder of one of its applications. It may be nil.
 	SourceOf func(app string) string
-	Progress func(i18n.Text) // may be nil
+	// ReadFiles returns the current files of the application, which may not be deployed yet. It may be nil.
+	ReadFiles func() (*template.Template, error)
+	Progress  func(i18n.Text) // may be nil
 	// End returns when the manager removes the machines of a target, or the zero time for never. It may be nil.
 	End func(properties map[string]string) time.Time
 }

@@ -18,6 +18,12 @@ type BackupHandler interface {
 	OpenStage(ctx context.Context, app Key, o StageOptions) (Stage, error)
 }
 
+// VolumeNamer is a BackupHandler whose machines have other properties than the model gives them.
+type VolumeNamer interface {
+	// NamedVolumesOf returns the named volumes that a machine mounts.
+	NamedVolumesOf(machine Spec) []NamedVolume
+}
+
 // StageOptions describe a Stage.
 type StageOptions struct {
 	Folder    string // the host folder that scripts see at StageMount; "" for none
@@ -50,8 +56,22 @@ type Stage interface {
 // InstallChecker is a Stage that cannot install every backup.
 type InstallChecker interface {
 	// CheckInstall returns an error if Install would refuse the parts in the stage. It changes nothing, and the
-	// application may have machines.
+	// application may have machines. The error may be an *UnkeptError.
 	CheckInstall(ctx context.Context, parts []BackupPart) error
+}
+
+// UnkeptError means that a cluster has no place for some parts of a backup.
+type UnkeptError struct {
+	Parts []BackupPart
+	Files []i18n.Text // names some files of each part
+}
+
+func (e *UnkeptError) Error() string { return e.Words().String() }
+
+// Words returns the reason for users.
+func (e *UnkeptError) Words() i18n.Text {
+	return i18n.Textf("a cluster only keeps files in named volumes, and these are in none: %s; to keep them, first "+
+		"give their folder a volume on one server or in the lab, as with roboconf init --keep FOLDER", i18n.Join("; ", e.Files...))
 }
 
 // StageScript is a script with its arguments. In and Out may be nil.

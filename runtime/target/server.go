@@ -16,6 +16,11 @@ func InCluster(environment map[string]string) bool {
 	return handler == "kubernetes" || handler == "swarm"
 }
 
+// CanHaveBackups reports whether the data of an environment are guarded, and can be backed up.
+func CanHaveBackups(environment map[string]string) bool {
+	return OnOneServer(environment) || InCluster(environment)
+}
+
 // HasProxy reports whether visitors reach an environment through our proxy. A cluster only has one for a domain.
 func HasProxy(environment map[string]string) bool {
 	return OnOneServer(environment) || (InCluster(environment) && environment[ServerPrefix+"domain"] != "")

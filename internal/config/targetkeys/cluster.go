@@ -48,17 +48,34 @@ var Cluster = []Key{
 		Does:    "The memory that is reserved for a machine, and that it may use at most: `512m` or `2Gi`.",
 	},
 	{Name: "engine.label.<NAME>", Example: "shop", Does: "A label of everything that is created for a machine."},
+	{
+		Name:    BackupImage,
+		Example: "REGISTRY/team/backup-tools",
+		Does:    "The image of the containers that make backups: Debian with restic 0.17 or later, and openssh-client.",
+	},
+	{Name: BackupMemory, Default: DefaultBackupMemory, Does: "The memory that restic may use for a backup."},
 	VolumeSize,
 }
+
+// These keys describe the containers that make backups in a cluster.
+const (
+	BackupImage  = "engine.backup.image"
+	BackupMemory = "engine.backup.memory"
+	BackupSpace  = "kubernetes.backup.space"
+
+	DefaultBackupMemory = "1g"
+)
 
 // IsCluster reports whether the handler is Kubernetes or Swarm, where a scheduler places the machines.
 func (h Handler) IsCluster() bool { return h.Name == KubernetesHandler || h.Name == "swarm" }
 
 // checkCluster checks the keys of Cluster.
 func checkCluster(c *checker) {
-	if key := "engine.memory"; c.hasValue(key) {
-		_, err := ParseMemory(c.value(key))
-		c.addParseError(key, err)
+	for _, key := range []string{"engine.memory", BackupMemory} {
+		if c.hasValue(key) {
+			_, err := ParseMemory(c.value(key))
+			c.addParseError(key, err)
+		}
 	}
 
 	for _, key := range c.keysWithPrefix("engine.label.rbc.") {

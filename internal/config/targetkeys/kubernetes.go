@@ -107,6 +107,12 @@ var kubernetes = Handler{
 			Default: "0.25",
 			Does:    "Reserved for the manager, which may use four times as many.",
 		},
+		{
+			Name:    BackupSpace,
+			Type:    Size,
+			Example: "50",
+			Does:    "The size of a temporary volume for the copy that a backup or a restore makes, in GB. Without it, the node's disk.",
+		},
 		{Name: "kubernetes.manager.memory", Default: "512m", Does: "The memory of the manager's pod."},
 		{
 			Name:    "kubernetes.manager.storage-class",

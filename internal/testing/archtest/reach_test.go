@@ -377,7 +377,7 @@ var mayReach = []importRule{
 		runtime/fsm runtime/agent`},
 	{"runtime/agentd/session", "it runs commands like the services of the agent", values + probing + `
 		runtime/patch runtime/fsm runtime/agent runtime/plugin runtime/plugin/... runtime/agentd/redis
-		runtime/agentd/pid1 runtime/agentd/balancing`},
+		runtime/agentd/pid1 runtime/agentd/balancing runtime/agentd/pause`},
 	{"runtime/agentd/pause", leaf, ""},
 	{"runtime/agentd/redis", leaf, ""},
 	{"runtime/agentd/launch", "it starts the agent's program and stays as small as that", values + probing + `
@@ -543,7 +543,9 @@ var mayReach = []importRule{
 		runtime/platform/cluster/proxylink runtime/platform/container/front
 		docker docker/aptconfig docker/dockerfile docker/hostimage docker/hostport
 		internal/proxy runtime/platform/join runtime/target/cloud
-		runtime/target/cluster runtime/target/userdata`},
+		runtime/target/cluster runtime/target/userdata runtime/platform/cluster/stage`},
+	{"runtime/platform/cluster/stage", "it copies data through any engine of a cluster", platformTypes + `
+		runtime/agentd/pid1 runtime/target/cluster runtime/target/staging`},
 	{"runtime/platform/cluster/proxylink", "it runs in the proxy of a cluster, and knows no engine", platformTypes + acme +
 		sockets + `
 		internal/proxy runtime/platform/container/front runtime/platform/join runtime/target/cloud

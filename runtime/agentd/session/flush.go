@@ -4,6 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
 	"sync"
 
 	"github.com/roboconf/workbench/internal/execwire"
@@ -26,6 +30,17 @@ func (h *helper) flushRedis(ctx context.Context, dir string, instances []string)
 		return err
 	}
 
+	report.HasDataFolder = hasFile(filepath.Join(filepath.Dir(dir), "data"))
+
 	text, err := i18n.Marshal(report)
 	return errors.Join(err, h.Send(execwire.Ready, nil), h.Send(execwire.Output, text))
+}
+
+// hasFile reports whether a folder contains anything but empty folders.
+func hasFile(folder string) bool {
+	entries, _ := os.ReadDir(folder) // It may be missing.
+
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		return !e.IsDir() || hasFile(filepath.Join(folder, e.Name()))
+	})
 }

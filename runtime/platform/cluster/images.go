@@ -27,6 +27,10 @@ func Images(environment map[string]string, t *template.Template) map[string]dock
 		}
 	}
 
+	if name := BackupImage(environment); name != "" {
+		all[name] = docker.ServerImage()
+	}
+
 	return all
 }
 

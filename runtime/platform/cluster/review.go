@@ -11,6 +11,8 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
@@ -39,20 +41,7 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planl
 			continue
 		}
 
-		described := p.SharedProperties(platform.ModelProperties(q.Template.App.Graph, q.Template.Targets, m.Component))
-		maps.Copy(described, m.Properties)
-		m.Properties = described
-
-		if len(q.Template.Images) > 0 {
-			described[modelPeers] = ""
-			platform.AddVolumeUsers(described, q.Template)
-		}
-
-		properties := p.Properties(m, nil)
-
-		// The user may not have allowed the references in variables yet.
-		maps.DeleteFunc(properties, func(key, _ string) bool { return strings.HasPrefix(key, cluster.VariablePrefix) })
-		properties, err := p.Secrets.Resolve(properties)
+		properties, described, err := p.plannedProperties(q.Template, m)
 		if err != nil { // the user is asked for secrets after the plan
 			return []planline.Line{planline.Notef("warning: the cluster is not checked: %s", err)}, blockers
 		}
@@ -102,6 +91,27 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planl
 	)
 
 	return append(lines, planline.Notes(notes)...), append(blockers, refused...)
+}
+
+// plannedProperties returns the properties that a machine of a template would get, and those that the model gives it.
+// Variables are missing, because the user may not have allowed their references yet.
+func (p *provider) plannedProperties(
+	t *template.Template, m manager.Machine,
+) (properties, described map[string]string, err error) {
+	described = p.SharedProperties(platform.ModelProperties(t.App.Graph, t.Targets, m.Component))
+	maps.Copy(described, m.Properties)
+	m.Properties = described
+
+	if len(t.Images) > 0 {
+		described[modelPeers] = ""
+		platform.AddVolumeUsers(described, t)
+	}
+
+	properties = p.Properties(m, nil)
+	maps.DeleteFunc(properties, func(key, _ string) bool { return strings.HasPrefix(key, cluster.VariablePrefix) })
+	properties, err = p.Secrets.Resolve(properties)
+
+	return properties, described, err
 }
 
 // imagesToPushManually returns the images of machines that "roboconf push" does not send to the registry. If the push

@@ -81,7 +81,7 @@ func (h *Handler) Leftovers(
 					services = append(services, o)
 				}
 
-				if k, ours := machineKeyOf(domain, o); ours {
+				if k, ours := machineKeyOf(domain, o); ours && !isActiveWorker(o) {
 					found = append(found, target.Leftover{
 						Key:     k,
 						Origin:  target.OriginOf(o.Metadata().Annotations),

@@ -32,6 +32,7 @@ type PodSpec struct {
 	TerminationGracePeriodSeconds int               `json:"terminationGracePeriodSeconds,omitempty"`
 	SecurityContext               SecurityContext   `json:"securityContext,omitzero"`
 	Tolerations                   []Toleration      `json:"tolerations,omitempty"`
+	RestartPolicy                 string            `json:"restartPolicy,omitempty"`
 	PriorityClassName             string            `json:"priorityClassName,omitempty"`
 }
 
@@ -119,6 +120,15 @@ type Volume struct {
 	Secret   SecretSource `json:"secret,omitzero"`
 	Claim    ClaimSource  `json:"persistentVolumeClaim,omitzero"`
 	EmptyDir *struct{}    `json:"emptyDir,omitempty"`
+
+	Ephemeral EphemeralSource `json:"ephemeral,omitzero"`
+}
+
+// EphemeralSource describes a claim that the cluster creates and deletes with its pod.
+type EphemeralSource struct {
+	Template struct {
+		Spec ClaimSpec `json:"spec"`
+	} `json:"volumeClaimTemplate"`
 }
 
 // SecretSource fills a volume with the files of a Secret.

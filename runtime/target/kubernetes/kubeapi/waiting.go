@@ -38,6 +38,9 @@ func (p *Pod) Condition(kind string) Condition {
 	return Condition{}
 }
 
+// IsUnreachable reports whether the containers of a pod may still run, although it accepts no commands.
+func (p *Pod) IsUnreachable() bool { return !p.Ended() && (p.Deleted() || p.isNodeLost()) }
+
 // isNodeLost reports whether the node of the pod has stopped answering. It recognizes MarkPodsNotReady of the node
 // controller, which changes only the condition Ready.
 func (p *Pod) isNodeLost() bool {
@@ -63,12 +66,16 @@ func (c *Client) PodOf(ctx context.Context, set *StatefulSet) (pod *Pod, waiting
 		return pod, Obstacle{}, nil
 	}
 
-	waiting = pod.Obstacle()
-	if waiting.Text == "" {
-		waiting = newObstacle("starting its pod", c.lastWarning(ctx, pod.UID))
+	return pod, c.ObstacleOf(ctx, pod), nil
+}
+
+// ObstacleOf returns why a pod does not run. It reads the events of the pod if its status does not say.
+func (c *Client) ObstacleOf(ctx context.Context, pod *Pod) Obstacle {
+	if waiting := pod.Obstacle(); waiting.Text != "" {
+		return waiting
 	}
 
-	return pod, waiting, nil
+	return newObstacle("starting its pod", c.lastWarning(ctx, pod.UID))
 }
 
 // Obstacle returns why the pod does not run, as far as its status shows.
