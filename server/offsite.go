@@ -28,7 +28,7 @@ func (find backupFinder) addRoutes(r router) {
 		if err != nil {
 			return nil, err
 		}
-		return f.Data().ListBackups(ctx, q.Key)
+		return dataFor(ctx, f, q).ListBackups(ctx, q.Key)
 	})
 
 	addReply(r, api.PostBackupAccess, func(ctx context.Context, q api.BackupAccessRequest) (api.BackupAccess, error) {
@@ -50,8 +50,16 @@ func (find backupFinder) addRoutes(r router) {
 		// If sending fails here, the next write fails too.
 		found := func(b api.DataBackup) { _ = send(api.BackupChunk{Backup: &b}) }
 		write := func(data api.Bytes) error { return send(api.BackupChunk{Data: data}) }
-		return f.Data().FetchBackup(ctx, q, found, documentWriter(write))
+		return dataFor(ctx, f, q).FetchBackup(ctx, q, found, documentWriter(write))
 	})
+}
+
+// dataFor returns the data whose backups a request reads.
+func dataFor(ctx context.Context, f deployment.Handle, q api.BackupRequest) offsite.Data {
+	if q.Direct {
+		return f.DataFromThisHost(ctx)
+	}
+	return f.Data()
 }
 
 // addBackupRoutes adds the manager's routes for data backups. A token that is limited to one application cannot read
@@ -105,6 +113,7 @@ func (g *Gateway) handleDataRestore(ctx context.Context, q api.DataRestoreReques
 
 	var o offsite.RestoreOptions
 	o.ID = q.ID
+	o.Partial = q.Partial
 	o.Progress = func(text i18n.Text) { _ = send(api.Report{Text: text}) } // The client may have disconnected.
 	if deployed, findErr := g.findDeployment(); findErr == nil {
 		o.Undeploy = func(ctx context.Context) error { return g.undeployForRestore(ctx, deployed, o.Progress) }

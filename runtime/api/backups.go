@@ -7,10 +7,10 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// These are the routes for the data backups of a single-server environment.
+// These are the routes for the data backups of one server or a cluster.
 var (
 	PostBackupRun = route[None, Report]("POST /v1/backups", Operator, Stream,
-		"Backs up the data of one server now, with texts about the progress")
+		"Backs up the data of one server or a cluster now, with texts about the progress")
 	PostBackupList = route[BackupRequest, []DataBackup]("POST /v1/backups/list", Admin, 0,
 		"The backups of the data, the oldest first")
 	PostBackupFetch = route[BackupRequest, BackupChunk]("POST /v1/backups/fetch", Admin, Stream,
@@ -28,6 +28,8 @@ var ErrBackupKey = defineError("backup_key", http.StatusConflict, "the key of th
 type BackupRequest struct {
 	ID  string `json:"id,omitempty"`  // the backup; by default the latest
 	Key string `json:"key,omitempty"` // the key; by default the server's key
+	// Direct makes the gateway read the backups with the container engine of its own host, and not in a cluster.
+	Direct bool `json:"direct,omitempty"`
 }
 
 // DataRestoreRequest restores a data backup. Its body is the key of the backup, or empty to use the server's key.
@@ -35,9 +37,11 @@ type DataRestoreRequest struct {
 	Body
 	ID      string `json:"id,omitempty"`      // the backup; by default the latest
 	Archive bool   `json:"archive,omitempty"` // the body is a fetched backup instead of a key
+	// Partial leaves out the files that are in no volume, which a cluster cannot keep.
+	Partial bool `json:"partial,omitempty"`
 }
 
-// DataBackup describes a backup of the data of a single-server environment.
+// DataBackup describes a backup of the data of one server or a cluster.
 type DataBackup struct {
 	ID    string    `json:"id"`
 	Time  time.Time `json:"time"`
@@ -70,11 +74,13 @@ type BackupAccess struct {
 	Works         bool   `json:"works"` // the last backup to this destination succeeded
 }
 
-// BackupStatus says how recent the backups of a single-server environment are.
+// BackupStatus says how recent the backups of one server or a cluster are.
 type BackupStatus struct {
 	Place string    `json:"place,omitempty"` // the destination; missing if no backups are made
 	Last  time.Time `json:"last,omitzero"`   // the time of the last successful backup
 	Next  time.Time `json:"next,omitzero"`
+	// InCluster is set if a cluster makes the backups, and not one server.
+	InCluster bool `json:"inCluster,omitempty"`
 	// Omitted names the data that the last backup left out because of the application's settings.
 	Omitted    []i18n.Text `json:"omitted,omitempty"`
 	Alarms     []i18n.Text `json:"alarms,omitempty"`     // alerts about late, incomplete or failed backups

@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/backup"
 	"github.com/roboconf/workbench/runtime/deployment/offsite"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/status"
 	"github.com/roboconf/workbench/runtime/target"
@@ -44,6 +45,36 @@ func (h Handle) Data() offsite.Data {
 	}
 }
 
+// DataFromThisHost is like Data, but its backups are read with the container engine of this host, also if the machines
+// are in a cluster.
+func (h Handle) DataFromThisHost(ctx context.Context) offsite.Data {
+	data := h.Data()
+	if !target.InCluster(h.Target) {
+		return data
+	}
+
+	data.OpenHandler = func() (target.BackupHandler, func()) {
+		lab := h.ForPlatform()
+		lab.Target = nil
+
+		local, _ := h.platforms.Default(ctx) // Without an engine, it has no handler for backups.
+		provider := local.Open(lab)
+		return platform.CapabilitiesOf(provider).BackupHandler, provider.Close
+	}
+
+	return data
+}
+
+// readBuiltFiles returns the template of the files of the application, with its images.
+func (h Handle) readBuiltFiles() (*template.Template, error) {
+	t, err := template.Read(h.Source)
+	if err != nil {
+		return nil, err
+	}
+
+	return h.completeTemplate(t, h.Source)
+}
+
 // addBackups adds the age of the backups and their alerts to a status.
 func (h Handle) addBackups(st *api.Status, now time.Time) {
 	backups, alerts := h.Data().Status(now)
@@ -61,9 +92,9 @@ func (h Handle) forgetData(app string) error {
 	return h.Generated().Remove(app)
 }
 
-// planServerData adds notes and blockers to the plan of one server about anything that endangers its data.
+// planServerData adds notes and blockers to the plan of one server or a cluster about anything that endangers its data.
 func (p *planner) planServerData(ctx context.Context, c *Plan) {
-	if !target.OnOneServer(p.Target) {
+	if !target.CanHaveBackups(p.Target) {
 		return
 	}
 
@@ -95,18 +126,18 @@ func (s *Running) prepareServerData(ctx context.Context) error {
 	return s.Current().Data().PrepareFirstPlan(ctx, handler)
 }
 
-// acceptServerData records what a user has confirmed about the data of one server with a plan.
+// acceptServerData records what a user has confirmed about the data with a plan.
 func (s *Running) acceptServerData(ctx context.Context, c Plan) error {
-	if !target.OnOneServer(s.Target) || c.Empty() || c.release.Automatic() {
+	if !target.CanHaveBackups(s.Target) || c.Empty() || c.release.Automatic() {
 		return nil
 	}
 	return s.Current().Data().AcceptPlan(ctx, c.dataLoss)
 }
 
-// guardData wraps a handler so that, on one server, it refuses to create a machine whose data are gone.
+// guardData wraps a handler so that, on one server or in a cluster, it refuses to create a machine whose data are gone.
 func (s *Running) guardData(handler target.Handler) target.Handler {
 	volumes := s.capabilities.BackupHandler
-	if volumes == nil || !target.OnOneServer(s.Target) {
+	if volumes == nil || !target.CanHaveBackups(s.Target) {
 		return handler
 	}
 
@@ -244,6 +275,7 @@ func (d dataRestore) RestoreManager(ctx context.Context, stage target.Stage, man
 		Source:          f.Source,
 		Environment:     f.Environment,
 		WithoutMachines: true,
+		Domain:          f.Domain,
 		Secrets:         sharedSecrets,
 		Target:          func() (platform.Kind, map[string]string, error) { return f.Machines, f.Target, nil },
 		Confirm:         func(Record) error { return nil },

@@ -32,19 +32,20 @@ func (h Handle) Platform() platform.Platform { return h.platforms.Find(h.Machine
 // ForPlatform returns the description of the deployment that is passed to its platform.
 func (h Handle) ForPlatform() platform.Deployment {
 	return platform.Deployment{
-		Domain:   h.Domain,
-		Dir:      h.Dir,
-		Target:   h.Target,
-		Origin:   h.machineOrigin(nil),
-		Engine:   h.Engine,
-		Recipes:  h.Recipes,
-		End:      h.removalTime,
-		Term:     h.Takeover.Term,
-		Secrets:  h.machineSecretReader(platform.OwnSecret),
-		Programs: h.programs,
-		Reached:  h.Address != "" && h.Broker != brokers.Sidecar,
-		User:     h.OnHost().User(),
-		SourceOf: h.sourceOf,
+		Domain:    h.Domain,
+		Dir:       h.Dir,
+		Target:    h.Target,
+		Origin:    h.machineOrigin(nil),
+		Engine:    h.Engine,
+		Recipes:   h.Recipes,
+		End:       h.removalTime,
+		Term:      h.Takeover.Term,
+		Secrets:   h.machineSecretReader(platform.OwnSecret),
+		Programs:  h.programs,
+		Reached:   h.Address != "" && h.Broker != brokers.Sidecar,
+		User:      h.OnHost().User(),
+		SourceOf:  h.sourceOf,
+		ReadFiles: h.readBuiltFiles,
 	}
 }
 

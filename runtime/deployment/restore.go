@@ -27,7 +27,8 @@ type RestoreOptions struct {
 	// Target returns the current platform and targets of the environment. It is called after the permissions in the
 	// backup have been installed.
 	Target          func() (platform.Kind, map[string]string, error)
-	WithoutMachines bool // see api.RestoreRequest
+	WithoutMachines bool   // see api.RestoreRequest
+	Domain          string // the domain of a deployment without machines; "" for that of its folder
 	Secrets         secret.Store
 	Confirm         func(Record) error // An error from Confirm cancels the restore.
 }
@@ -194,7 +195,7 @@ func (r *restoration) relocate() error {
 	r.Host, _ = os.Hostname() // as in openFolder
 
 	if r.options.WithoutMachines {
-		r.Domain = domainOf(r.host.Root, r.Reference())
+		r.Domain = cmp.Or(r.options.Domain, domainOf(r.host.Root, r.Reference()))
 		r.Engine = ""
 		r.State = brokers.State{Broker: brokers.Embedded}
 	}

@@ -48,7 +48,7 @@ func checkBackups(st api.Status) []check {
 
 	var reminder i18n.Text
 	if backup.KeyPending {
-		reminder = offsite.KeyReminder(st.Environment)
+		reminder = offsite.KeyReminder(st.Environment, backup.InCluster)
 	}
 
 	key := checkOf(status.IncidentBackup, "key", reminder, "the key of the backups was retrieved")

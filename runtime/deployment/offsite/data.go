@@ -58,8 +58,8 @@ func qualifiedName(application, environment string) string {
 func (d Data) settings() (Settings, error) {
 	settings, err := Read(d.Target)
 	if err == nil && settings.Kind == Nowhere {
-		err = api.ErrRefused.Errorf("%s has no backups, because they need an environment on one server with a line "+
-			"such as backup = sftp://USER@HOST/FOLDER in its file. "+
+		err = api.ErrRefused.Errorf("%s has no backups, because they need an environment on one server or in a "+
+			"cluster, with a line such as backup = sftp://USER@HOST/FOLDER in its file. "+
 			"To save the data now, use roboconf volume export, or run a dump with roboconf exec",
 			qualifiedName(d.Application, d.Environment))
 	}
@@ -74,7 +74,7 @@ func (d Data) withStage(
 	defer release()
 
 	if handler == nil {
-		return api.ErrRefused.Errorf("backups of data need machines that are containers of one engine")
+		return api.ErrRefused.Errorf("backups of data need machines that are containers of one engine or a cluster")
 	}
 
 	stage, err := handler.OpenStage(ctx, d.key(), options)
@@ -138,7 +138,7 @@ func (d Data) repository(key string) (Repository, error) {
 
 // stageOptions returns the options for a stage that can reach the storage.
 func (s Storage) stageOptions(exclusive bool) target.StageOptions {
-	options := target.StageOptions{Exclusive: exclusive}
+	options := target.StageOptions{Exclusive: exclusive, Repository: true}
 	if s.Kind == Folder {
 		options.Folder = s.Path
 	}
@@ -159,7 +159,7 @@ func (d Data) withRepository(ctx context.Context, key string, exclusive bool, us
 
 	st, _ := d.Store.Read() // The call of repository has just read the store.
 	if key == "" && st.Series == "" && !st.HasBackups() {
-		return api.ErrBackupKey.Errorf("this server does not have the key of the backups")
+		return api.ErrBackupKey.Errorf("%s does not have the key of the backups", repo.thisMaker())
 	}
 
 	return d.withStage(ctx, repo.stageOptions(exclusive), func(_ target.BackupHandler, stage target.Stage) error {
@@ -232,7 +232,7 @@ func (d Data) UpdateAccess(ctx context.Context, q api.BackupAccessRequest) (api.
 
 // Status returns the status of the backups, which may be nil, and all alerts about them.
 func (d Data) Status(now time.Time) (*api.BackupStatus, []i18n.Text) {
-	if !target.OnOneServer(d.Target) {
+	if !target.CanHaveBackups(d.Target) {
 		return nil, nil
 	}
 
@@ -244,7 +244,7 @@ func (d Data) Status(now time.Time) (*api.BackupStatus, []i18n.Text) {
 
 	if settings.Kind == Nowhere || st.Series == "" {
 		if len(st.Volumes) > 0 { // There are data without backups.
-			return &api.BackupStatus{}, nil
+			return &api.BackupStatus{InCluster: settings.InCluster}, nil
 		}
 		return nil, nil
 	}
@@ -257,11 +257,12 @@ func (d Data) Status(now time.Time) (*api.BackupStatus, []i18n.Text) {
 		Omitted:    st.Omitted,
 		Alarms:     st.Alarms(settings, now),
 		KeyPending: !st.KeyGiven,
+		InCluster:  settings.InCluster,
 	}
 
 	alerts := slices.Clone(status.Alarms)
 	if !st.KeyGiven {
-		alerts = append(alerts, KeyReminder(d.Environment))
+		alerts = append(alerts, KeyReminder(d.Environment, settings.InCluster))
 	}
 
 	return status, alerts

@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Guard wraps the handler of one server. It records the volumes of each new machine, and creates no machine whose data
+// Guard wraps the handler of one server or a cluster. It records the volumes of each new machine, and creates no machine whose data
 // are gone. A check in the plan is not enough, because repairs have no plan.
 type Guard struct {
 	target.Handler
@@ -23,6 +23,10 @@ type Guard struct {
 func (g Guard) Create(ctx context.Context, spec target.Spec) (target.Machine, error) {
 	data := g.DataOf(spec.Key.App)
 	wanted := NamedVolumes(spec.Key.Scope, spec.Properties)
+	if namer, ok := g.Volumes.(target.VolumeNamer); ok {
+		wanted = namer.NamedVolumesOf(spec)
+	}
+
 	if spec.SurgeOf != "" { // A temporary copy has no data of its own, so only the shared volumes count.
 		wanted = slices.DeleteFunc(wanted, func(v target.NamedVolume) bool { return v.Path == spec.Key.Scope })
 	}

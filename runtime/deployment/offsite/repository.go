@@ -63,11 +63,11 @@ const (
 // ErrNone means that the storage has no repository for the environment.
 var ErrNone = i18n.Errorf("it has no backups of this environment")
 
-// sshSetup is a script that configures the SSH host "backup" and logs in. It writes the key to /run, which is in
-// memory.
-const sshSetup = `umask 077; mkdir -p /root/.ssh; cat >/run/key; printf 'backup %s\n' "${@:4}" >/run/known_hosts
+// sshSetup is a script that configures the SSH host "backup" and logs in. It writes the key to /dev/shm, which is
+// in memory.
+const sshSetup = `umask 077; mkdir -p /root/.ssh; cat >/dev/shm/key; printf 'backup %s\n' "${@:4}" >/run/known_hosts
 printf '%s\n' "User $1" "HostName $2" "Port $3" 'HostKeyAlias backup' 'UserKnownHostsFile /run/known_hosts' \
-	'StrictHostKeyChecking yes' 'IdentityFile /run/key' 'BatchMode yes' 'ConnectTimeout 15' 'ServerAliveInterval 20' \
+	'StrictHostKeyChecking yes' 'IdentityFile /dev/shm/key' 'BatchMode yes' 'ConnectTimeout 15' 'ServerAliveInterval 20' \
 	>/root/.ssh/config
 ` + sshLogin
 
@@ -112,8 +112,8 @@ func (r Repository) logIn(ctx context.Context) error {
 	if r.HostKey != "" {
 		r.HostKeys = []string{r.HostKey}
 	} else if r.HostKeys == nil {
-		return i18n.Errorf("the server does not know the key of the host %s: log in there once with ssh and run "+
-			"this again, or write backup.host-key into the environment", r.Host)
+		return i18n.Errorf("%s does not know the key of the host %s: log in there once with ssh and run "+
+			"this again, or write backup.host-key into the environment", r.Maker(), r.Host)
 	}
 
 	private, _ := ssh.MarshalPrivateKey(sshKey(r.Key), "") // The package supports this type of key.
@@ -124,11 +124,11 @@ func (r Repository) logIn(ctx context.Context) error {
 	})
 
 	if failed, ok := errors.AsType[*target.StageError](err); ok && failed.Code == exitUnreachable {
-		return i18n.Errorf("the server cannot reach %s (%w); check its name and port, its SSH server and its firewall",
-			r.Address, err)
+		return i18n.Errorf("%s cannot reach %s (%w); check its name and port, its SSH server and its firewall",
+			r.Maker(), r.Address, err)
 	} else if err != nil {
-		return i18n.Errorf("the server cannot log in to %s (%w); if it is denied, the key of the backups is wrong, or "+
-			"authorized_keys there lacks the line of roboconf backup key --ssh", r.Address, err)
+		return i18n.Errorf("%s cannot log in to %s (%w); if it is denied, the key of the backups is wrong, or "+
+			"authorized_keys there lacks the line of roboconf backup key --ssh", r.Maker(), r.Address, err)
 	}
 
 	return nil

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,7 +22,9 @@ import (
 type RestoreOptions struct {
 	api.BackupRequest
 	// Archive is a fetched backup. If it is nil, the backup comes from the repository.
-	Archive  io.Reader
+	Archive io.Reader
+	// Partial leaves out the files that a cluster cannot keep. Otherwise they keep the restore from beginning.
+	Partial  bool
 	Progress func(i18n.Text)
 	// Undeploy removes the machines and stops the manager. It is nil if there is no deployment.
 	Undeploy func(context.Context) error
@@ -62,7 +65,7 @@ func (d Data) Restore(ctx context.Context, deployment Deployment, o RestoreOptio
 		}
 
 		o.Key = repo.Key
-		return d.restoreFrom(ctx, repo, deployment, o)
+		return d.restoreFrom(ctx, repo.Stage, deployment, o)
 	})
 }
 
@@ -97,11 +100,37 @@ func (d Data) verifyStage(ctx context.Context, stage target.Stage) (b stagedBack
 	return b, nil
 }
 
+// checkInstall returns an error if the stage would refuse the backup. If partial is set, it removes the parts that have no
+// place instead, and names their files.
+func (b *stagedBackup) checkInstall(ctx context.Context, partial bool) (leftOut []i18n.Text, _ error) {
+	checker, ok := b.stage.(target.InstallChecker)
+	if !ok {
+		return nil, nil
+	}
+
+	err := checker.CheckInstall(ctx, b.data.Parts)
+	unkept, isUnkept := errors.AsType[*target.UnkeptError](err)
+	if !isUnkept {
+		return nil, err
+	}
+	if !partial {
+		return nil, i18n.Errorf("%w; to restore without them, add --partial", err)
+	}
+
+	b.data.Parts = slices.DeleteFunc(b.data.Parts, func(p target.BackupPart) bool { return slices.Contains(unkept.Parts, p) })
+	return unkept.Files, checker.CheckInstall(ctx, b.data.Parts)
+}
+
 // restoreFrom restores the backup on a stage. Once it has changed something, it cannot be canceled.
 func (d Data) restoreFrom(ctx context.Context, stage target.Stage, deployment Deployment, o RestoreOptions) error {
 	staged, err := d.verifyStage(ctx, stage)
 	if err != nil {
 		return i18n.Errorf("read the backup: %w", err)
+	}
+
+	leftOut, err := staged.checkInstall(ctx, o.Partial)
+	if err != nil {
+		return i18n.Errorf("nothing was changed: %w", err)
 	}
 
 	ctx = context.WithoutCancel(ctx)
@@ -119,6 +148,9 @@ func (d Data) restoreFrom(ctx context.Context, stage target.Stage, deployment De
 
 	if manifest.Unsaved != "" {
 		o.Progress(i18n.Textf("warning: that backup is incomplete: %s", manifest.Unsaved))
+	}
+	if len(leftOut) > 0 {
+		o.Progress(i18n.Textf("warning: not restored: %s", i18n.Join("; ", leftOut...)))
 	}
 	if len(manifest.Omitted) > 0 {
 		o.Progress(i18n.Textf("not in the backup: %s", i18n.Join("; ", manifest.Omitted...)))

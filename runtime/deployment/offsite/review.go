@@ -172,16 +172,16 @@ func (d Data) checkEarlierBackups(
 	case err == nil || errors.Is(err, api.ErrBackupKey):
 		*loss = Loss{
 			emptyVolumes: allData,
-			reason: i18n.Textf("%s has backups of this environment, but this server would start without data",
-				settings.Address),
+			reason: i18n.Textf("%s has backups of this environment, but %s would start without data",
+				settings.Address, settings.thisMaker()),
 		}
 
 	case !errors.Is(err, ErrNone):
 		*loss = Loss{
 			emptyVolumes: allData,
 			isUncertain:  true,
-			reason: i18n.Textf(
-				"this server would start without data, and it is not known whether there are backups: %v", err),
+			reason: i18n.Textf("%s would start without data, and it is not known whether there are backups: %v",
+				settings.thisMaker(), err),
 		}
 	}
 }
@@ -202,7 +202,14 @@ func (d Data) PrepareFirstPlan(ctx context.Context, handler target.BackupHandler
 		return nil
 	}
 
-	return d.withStage(ctx, target.StageOptions{}, func(target.BackupHandler, target.Stage) error { return nil })
+	err := d.withStage(ctx, target.StageOptions{Repository: true}, func(target.BackupHandler, target.Stage) error {
+		return nil
+	})
+	if err != nil {
+		return i18n.Errorf("look for earlier backups: %w", err)
+	}
+
+	return nil
 }
 
 // AcceptPlan records that a user has confirmed a plan with its loss, which may be the zero value.
@@ -241,13 +248,13 @@ func volumeNames(list []target.NamedVolume) string {
 func backupNotes(s Settings, volumes []target.NamedVolume, mounted []string) (notes []planline.Line) {
 	switch {
 	case s.Kind == Nowhere && len(volumes) > 0:
-		notes = append(notes, planline.Warningf("the volumes %s have no backup, and are lost with the server: "+
-			"write backup = sftp://USER@HOST/FOLDER into the environment", volumeNames(volumes)))
+		notes = append(notes, planline.Warningf("the volumes %s have no backup, and are lost with %s: "+
+			"write backup = sftp://USER@HOST/FOLDER into the environment", volumeNames(volumes), s.Maker()))
 	case s.Kind == Folder:
 		notes = append(notes, planline.Warningf("the backups in %s are lost with the server, unless that folder is "+
 			"stored elsewhere: use SFTP or S3", s.Address))
 	case s.Kind == SFTP:
-		notes = append(notes, planline.Notef("backups go to %s; the server gets a key for SFTP there", s.Address))
+		notes = append(notes, planline.Notef("backups go to %s; %s gets a key for SFTP there", s.Address, s.Maker()))
 	case s.Kind == S3:
 		notes = append(notes, planline.Notef("backups go to %s", s.Address))
 	}

@@ -1,4 +1,4 @@
-// Package offsite keeps the backups of one server in a restic repository.
+// Package offsite keeps the backups of one server or a cluster in a restic repository.
 //
 // Data is the entry point for plans, statuses and restores. A Scheduler makes the backups, and a Guard keeps machines
 // from starting without their data.
@@ -73,7 +73,9 @@ type Settings struct {
 	Storage
 	Schedule *cron.Schedule
 	HostKey  string
-	values   map[string]string // all server settings, with their defaults
+	// InCluster is false for one server.
+	InCluster bool
+	values    map[string]string // all server settings, with their defaults
 }
 
 // Read returns the backup settings in the properties of an environment. After an error, they have no storage.
@@ -83,9 +85,15 @@ func Read(environment map[string]string) (s Settings, err error) {
 		s.values[k.Name] = cmp.Or(s.values[k.Name], k.Default)
 	}
 
+	s.InCluster = target.InCluster(environment)
 	s.Storage, err = ParseStorage(s.values[targetkeys.Backup])
 	if err != nil || s.Kind == Nowhere {
-		return Settings{}, err
+		return Settings{InCluster: s.InCluster}, err
+	}
+
+	if s.Kind == Folder && s.InCluster {
+		return Settings{}, i18n.Errorf("a cluster cannot keep backups in the folder %s, which no node has for good; "+
+			"write backup = sftp://USER@HOST/FOLDER or s3://HOST/BUCKET into the environment", s.Address)
 	}
 
 	s.Schedule, err = cron.Parse(s.values[targetkeys.BackupSchedule], "")
@@ -108,6 +116,22 @@ func Read(environment map[string]string) (s Settings, err error) {
 	}
 
 	return s, nil
+}
+
+// Maker names what makes the backups, as the subject of a sentence.
+func (s Settings) Maker() i18n.Text {
+	if s.InCluster {
+		return "the cluster"
+	}
+	return "the server"
+}
+
+// thisMaker is like Maker, for a sentence that also speaks of another server or cluster.
+func (s Settings) thisMaker() i18n.Text {
+	if s.InCluster {
+		return "this cluster"
+	}
+	return "this server"
 }
 
 // Secrets returns the names of the secrets with the S3 access key and secret key. It returns nil for other kinds of

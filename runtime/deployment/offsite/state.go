@@ -132,7 +132,12 @@ func (st State) Alarms(s Settings, now time.Time) (list []i18n.Text) {
 }
 
 // KeyReminder returns the alert that tells the user to save the key of the backups.
-func KeyReminder(environment string) i18n.Text {
+func KeyReminder(environment string, inCluster bool) i18n.Text {
+	if inCluster {
+		return i18n.Textf("only the cluster has the key of its backups; get it with roboconf backup key -e %s",
+			environment)
+	}
+
 	return i18n.Textf("only the server has the key of its backups; get it with roboconf backup key -e %s",
 		environment)
 }

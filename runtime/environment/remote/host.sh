@@ -207,6 +207,10 @@ forget) # APPLICATION: with the last one, everything goes
 holds) # says what the account has besides programs and copies
 	any() { find "$@" -type f ! -name '*lock' 2>/dev/null | head -n 1; }
 	echo "deployments=$(any "$state/sites" -name site.json)"
+	# The key of the backups is needed for the next backup, and only the manager has it until a user has asked for it.
+	backed_up=$(grep -ls '"last":' "$state"/data/*.json | head -n 1)
+	echo "backups=$backed_up"
+	echo "backup_key=$([ -z "$backed_up" ] || grep -L '"keyGiven":true' "$backed_up")"
 	echo "generated=$(any "$state/generated")"
 	shared=${XDG_CONFIG_HOME:-$HOME/.config}/roboconf/secrets
 	echo "secrets=$(any "$shared" "$state/application-secrets" "$state/trusted" ! -path '*/.revisions-*')"

@@ -96,8 +96,8 @@ func (r *Application) ensurePod(ctx context.Context, installs, updates bool) err
 }
 
 // removePod removes the pod unless it manages other applications. Its files are kept if they hold passwords for
-// retained data, or secrets that a user has set. Unless all is set, they are also kept for permissions and for the keys
-// of sealed values.
+// retained data, secrets that a user has set, or the only copy of the key of backups. Unless all is set, they are also
+// kept for permissions, and for the keys of sealed values and of backups.
 func (r *Application) removePod(ctx context.Context, all bool) error {
 	has, err := r.conn.callScript(ctx, nil, "holds")
 	if err != nil || has["deployments"] != "" {
@@ -111,6 +111,7 @@ func (r *Application) removePod(ctx context.Context, all bool) error {
 	_ = r.tunnel.close() // the gateway has already answered
 	r.tunnel = nil
 	keep := has["generated"] != "" || has["typed"] != "" || (has["secrets"] != "" && !all)
+	keep = keep || has["backup_key"] != "" || (has["backups"] != "" && !all)
 
 	return r.Pod.Remove(ctx, keep, r.Progress)
 }

@@ -1,4 +1,4 @@
-// Package backups has the commands for the backups of an environment on one server.
+// Package backups has the commands for the backups of an environment on one server or in a cluster.
 package backups
 
 import (
@@ -33,16 +33,19 @@ type Server struct {
 	*client.Client
 	Streams          cli.Streams
 	Dir, Environment string
+	// Direct is set if the client reaches the gateway of this host instead.
+	Direct bool
 }
 
 // Command returns roboconf backup. restore is its restore subcommand, which package up provides.
 func Command(s cli.Streams, h *reach.Host, restore *cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup",
-		Short: "Back up and restore a single server",
-		Long: "Manages the backups of an environment that runs on a single server (one-server = true). To get a " +
-			"backup every night, add backup = sftp://USER@HOST/FOLDER to the environment. A backup contains the " +
-			"volumes, the database dumps, the secrets and the state of the manager. See docs/guides/backups.md.",
+		Short: "Back up and restore a single server or a cluster",
+		Long: "Manages the backups of an environment that runs on a single server (one-server = true), on " +
+			"Kubernetes or on Swarm. To get a backup every night, add backup = sftp://USER@HOST/FOLDER to the " +
+			"environment. A backup contains the volumes, the database dumps, the secrets and the state of the " +
+			"manager. See docs/guides/backups.md.",
 		Example: "  roboconf backup now -e prod\n  roboconf backup restore -e prod",
 	}
 
@@ -81,6 +84,7 @@ func Connect(cmd *cobra.Command, s cli.Streams, h *reach.Host) (x Server, err er
 	case noFlag != nil: // a command without --direct needs an existing deployment
 		d, err = h.FindDeployed(cmd.Context(), deployment.In(x.Dir, x.Environment))
 	case direct:
+		x.Direct = true
 		d.Client, err = h.ConnectLocal(cmd.Context(), deployment.In(x.Dir, x.Environment))
 	default:
 		d, err = h.ConnectFiles(cmd, s, x.Dir, x.Environment)
@@ -150,7 +154,8 @@ func listCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 			var list []api.DataBackup
 			err = x.withKey(cmd.Context(), func(key string) (err error) {
-				list, err = client.Get(cmd.Context(), x.Client, api.PostBackupList, api.BackupRequest{Key: key})
+				q := api.BackupRequest{Key: key, Direct: x.Direct}
+				list, err = client.Get(cmd.Context(), x.Client, api.PostBackupList, q)
 				return err
 			})
 
@@ -227,7 +232,7 @@ func fetchCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func (x Server) Fetch(ctx context.Context, id, file string) error {
 	return x.withKey(ctx, func(key string) error {
 		return atomicfile.WriteFunc(file, 0o600, func(w io.Writer) error {
-			q := api.BackupRequest{ID: id, Key: key}
+			q := api.BackupRequest{ID: id, Key: key, Direct: x.Direct}
 			return client.Stream(ctx, x.Client, api.PostBackupFetch, q, func(c api.BackupChunk) error {
 				if c.Backup != nil {
 					x.Streams.Notify("reading the backup %s", c.Backup.ID)
@@ -240,13 +245,13 @@ func (x Server) Fetch(ctx context.Context, id, file string) error {
 }
 
 // Restore replaces the data with a backup, or with a fetched archive if file is not "". The client's Confirm must be
-// set.
-func (x Server) Restore(ctx context.Context, id, file string) error {
+// set. With partial, the files that a cluster cannot keep are left out.
+func (x Server) Restore(ctx context.Context, id, file string, partial bool) error {
 	c := *x.Client
 	c.Confirm = nil // the client cannot send a body again, so the loop below asks
 	send := func(body io.ReaderAt) error {
 		for {
-			q := api.DataRestoreRequest{ID: id, Archive: file != ""}
+			q := api.DataRestoreRequest{ID: id, Archive: file != "", Partial: partial}
 			q.Content = io.NewSectionReader(body, 0, math.MaxInt64)
 
 			err := client.Stream(ctx, &c, api.PostBackupRestore, q, x.printProgress)

@@ -87,7 +87,8 @@ func (x Server) destination() (p sftpHost) {
 // OfferKey shows the key of the backups in a terminal, unless a user has already received it. The log of a script only
 // gets a reminder. If an error occurs, the alert about the key stays active.
 func (x Server) OfferKey(ctx context.Context) {
-	if x.destination().Kind == offsite.Nowhere {
+	destination := x.destination()
+	if destination.Kind == offsite.Nowhere {
 		return
 	}
 
@@ -97,7 +98,7 @@ func (x Server) OfferKey(ctx context.Context) {
 	case cli.CanAsk(s) && cli.IsTerminal(s.Err) && os.Getenv("CI") == "":
 		_ = x.showKey(ctx, s.Err, s.Text("backup key for %s: %s", x.Environment, a.Key))
 	default:
-		s.Notify(offsite.KeyReminder(x.Environment))
+		s.Notify(offsite.KeyReminder(x.Environment, destination.InCluster))
 	}
 }
 
@@ -116,12 +117,12 @@ func (x Server) Admit(ctx context.Context, progress func(i18n.Text)) {
 
 	added, err := p.authorize(ctx, a.AuthorizedKey)
 	if err != nil {
-		progress(i18n.Textf("could not give the server access to %s with sftp (%v); add this line to "+
+		progress(i18n.Textf("could not give %s access to %s with sftp (%v); add this line to "+
 			".ssh/authorized_keys there:\n"+
 			"%s",
-			p.Address, err, a.AuthorizedKey))
+			p.Maker(), p.Address, err, a.AuthorizedKey))
 	} else if added {
-		progress(i18n.Textf("the server now has SFTP access as %s@%s", p.User, p.Host))
+		progress(i18n.Textf("%s now has SFTP access as %s@%s", p.Maker(), p.User, p.Host))
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -147,6 +146,10 @@ func (b Build) Push(ctx context.Context) error {
 		return b.sendImages(ctx)
 	}
 
+	if err := b.pushBackupImage(ctx); err != nil {
+		return err
+	}
+
 	own := b.clusterTarget()
 	if own == nil || !build.MayHaveImages(b.Dir) {
 		return nil
@@ -178,13 +181,8 @@ func (b Build) Push(ctx context.Context) error {
 				return err
 			}
 
-			b.output(i18n.Textf("pushing %s", name))
-
-			var output strings.Builder
-			if err := pushImage(ctx, e, images[name], name, &output); err != nil {
-				lines := strings.Split(strings.TrimSpace(output.String()), "\n")
-				return i18n.Errorf("%w; nothing was changed; check engine.registry and docker login\n  | %s",
-					err, lines[len(lines)-1])
+			if err := b.pushQuietly(ctx, e, images[name], name); err != nil {
+				return err
 			}
 		}
 

@@ -78,11 +78,11 @@ func (b Build) RunOnNewServer(ctx context.Context) error {
 	return b.RunSaved(ctx)
 }
 
-// SendTools sends the image for the proxy and the backups to the server of an environment on one server. It does
-// nothing for other environments.
+// SendTools sends the image for the proxy and the backups to the server of an environment on one server, or to
+// the registry of a cluster. It does nothing for other environments.
 func (b Build) SendTools(ctx context.Context) error {
 	if !b.isForRemoteServer() {
-		return nil
+		return b.pushBackupImage(ctx)
 	}
 	return b.sendMachineImage(ctx, docker.ServerImage())
 }

@@ -28,6 +28,7 @@ type restoreOptions struct {
 	options
 	id, file string
 	intoLab  bool
+	partial  bool
 }
 
 // RestoreCommand returns roboconf backup restore.
@@ -36,9 +37,9 @@ func RestoreCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore [ID]",
 		Short: "Restore a backup, and start the application with its data",
-		Long: "Restores a backup, by default the latest one, on the server of the environment, and then deploys the files " +
-			"of this folder. A new server also gets the secrets, tokens and release history. The backup key is read " +
-			"from " + backups.KeyVariable + ", or asked for.\n" +
+		Long: "Restores a backup, by default the latest one, on the server or in the cluster of the environment, and " +
+			"then deploys the files of this folder. A new server or namespace also gets the secrets, tokens and release " +
+			"history. The backup key is read from " + backups.KeyVariable + ", or asked for.\n" +
 			"\n" +
 			"Existing data are only replaced after you have typed the name of the environment (lab for this computer), " +
 			"and after the whole backup has been read. The application is stopped in the meantime.\n" +
@@ -54,6 +55,8 @@ func RestoreCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 	cmd.Flags().StringVar(&o.file, "file", "", "restore this file of roboconf backup fetch")
 	cmd.Flags().BoolVar(&o.intoLab, "into-lab", false, "restore into the lab of this host, not into the environment")
+	cmd.Flags().BoolVar(&o.partial, "partial", false,
+		"restore without the files that a cluster cannot keep, because they are in no volume")
 	cmd.Flags().BoolVar(&o.consent.trust, "trust", false, trustHelp)
 	reach.AddConfirm(cmd)
 
@@ -129,12 +132,19 @@ func (o restoreOptions) replaceData(cmd *cobra.Command, s cli.Streams, dir strin
 	r.attach(d)
 	r.consent.ask = cli.CanAsk(s)
 	r.question = i18n.Textf("Prepare the server of %s?", o.environment)
+	if d.Remote != nil && d.Remote.Pod != nil {
+		r.question = i18n.Textf("Install the manager of %s?", o.environment)
+	}
 
 	change, end := r.workflow.Begin(ctx, r.workflowRequest(), questions{r}, r.view.show)
 	defer end()
 
 	if err = change.AwaitBuild(); err == nil && d.Remote != nil {
 		err = r.prepareServer(ctx, d, change)
+	}
+	if err == nil {
+		images := imaging.Build{Host: r.host, To: d, Dir: r.dir, Environment: r.environment, Progress: s.Report}
+		err = images.SendTools(ctx)
 	}
 	if err != nil {
 		return err
@@ -149,17 +159,20 @@ func (o restoreOptions) replaceData(cmd *cobra.Command, s cli.Streams, dir strin
 
 	reach.EnableConfirmation(cmd, s, d.Client)
 	to := backups.Server{Client: d.Client, Streams: s, Dir: dir, Environment: o.environment}
-	if err = to.Restore(ctx, o.id, o.file); err == nil {
+	if err = to.Restore(ctx, o.id, o.file, o.partial); err == nil {
 		to.Admit(ctx, s.Report) // the server has its key only now, and the next plan is not its first one
 	}
 
 	return err
 }
 
-// prepareServer sends a server the files and tools that a restore needs. For a new server, it first shows the plan,
+// prepareServer sends a server the files that a restore needs. For a new server or namespace, it first shows the plan,
 // asks for approval if there is a terminal, and sets the server up.
 func (r *runner) prepareServer(ctx context.Context, d reach.Deployed, change *workflow.Change) error {
 	prepared, err := d.Remote.Prepared(ctx)
+	if err == nil && d.Remote.Pod != nil {
+		prepared, err = d.Remote.Pod.Exists(ctx)
+	}
 	if err != nil {
 		return err
 	}
@@ -174,10 +187,6 @@ func (r *runner) prepareServer(ctx context.Context, d reach.Deployed, change *wo
 		}
 	}
 
-	if _, err := d.Remote.Lend(ctx, false); err != nil {
-		return err
-	}
-
-	images := imaging.Build{Host: r.host, To: d, Dir: r.dir, Environment: r.environment, Progress: r.streams.Report}
-	return images.SendTools(ctx)
+	_, err = d.Remote.Lend(ctx, false)
+	return err
 }
