@@ -23,6 +23,10 @@ func (s *stage) Collect(ctx context.Context, o target.CollectOptions) (target.Co
 		return target.Collected{}, err
 	}
 
+	if err := inv.checkMounts(); err != nil {
+		return target.Collected{}, err
+	}
+
 	copiers, transfers, err := inv.planReading(inv.volumes)
 	if err != nil {
 		return target.Collected{}, err
@@ -48,6 +52,21 @@ func (s *stage) Collect(ctx context.Context, o target.CollectOptions) (target.Co
 	}
 
 	return collected, nil
+}
+
+// checkMounts returns an error if a machine mounts a volume that is gone, because a backup without it would displace
+// those that have it.
+func (inv inventory) checkMounts() error {
+	for _, m := range inv.machines {
+		for _, mount := range m.Mounts {
+			isMounted := func(v volume) bool { return v.ID == mount.VolumeID && v.place == m.place }
+			if !slices.ContainsFunc(inv.volumes, isMounted) {
+				return i18n.Errorf("the volume %s of %s is gone, or is being deleted", mount.VolumeID, m.Key.Scope)
+			}
+		}
+	}
+
+	return nil
 }
 
 // planReading returns the copiers that read some volumes: one on each node that has some of them, and one for each

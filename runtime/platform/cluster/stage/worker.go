@@ -16,29 +16,6 @@ import (
 // worker runs scripts in a container.
 type worker struct{ cluster.Worker }
 
-// exportScript reads variables from its input until an empty one, and then runs its arguments. Variables may be
-// secrets, and the audit log of a cluster has each command.
-const exportScript = `while IFS= read -r -d '' variable && [[ $variable ]]; do export "$variable"; done; exec "$@"`
-
-// Run runs a script as target.Stage.Run specifies.
-func (w worker) Run(ctx context.Context, s target.StageScript) error {
-	command := staging.Command(s)
-	in := s.In
-	if len(s.Env) > 0 {
-		command = append([]string{"bash", "-c", exportScript, "bash"}, command...)
-		variables := strings.NewReader(strings.Join(s.Env, "\x00") + "\x00\x00")
-		in = io.MultiReader(variables, cmp.Or[io.Reader](s.In, strings.NewReader("")))
-	}
-
-	var stderr staging.Tail
-	code, err := w.Exec(ctx, cluster.Terminal{In: in, Out: cmp.Or(s.Out, io.Discard), Err: &stderr}, command)
-	if err == nil && code != 0 {
-		return stderr.Failure(code)
-	}
-
-	return err
-}
-
 // scan runs a script, and parses the words that it prints.
 func (w worker) scan(ctx context.Context, s target.StageScript, values ...any) error {
 	var out strings.Builder
