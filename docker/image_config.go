@@ -12,6 +12,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	modelimage "github.com/roboconf/workbench/model/image"
 )
 
 // ImageConfig holds the settings that an image defines for its containers.
@@ -28,6 +29,8 @@ type ImageConfig struct {
 	OnBuild bool
 	// Fallback describes what the image contains, if it is a Fallback or was built on one.
 	Fallback string
+	// Writable is the value of image.LabelWritable.
+	Writable string
 }
 
 // HealthCheck is the HEALTHCHECK of an image. Zero values stand for the defaults.
@@ -103,6 +106,7 @@ func (e *Engine) ConfigFor(ctx context.Context, name, platform string) (ImageCon
 		config.Volumes = slices.Sorted(maps.Keys(c.Volumes))
 		config.OnBuild = len(c.OnBuild) > 0
 		config.Fallback = c.Labels[labelFallback]
+		config.Writable = c.Labels[modelimage.LabelWritable]
 
 		if h := c.Healthcheck; h != nil {
 			config.Health = HealthCheck{h.Test, h.Interval, h.Timeout, h.StartPeriod, h.StartInterval, h.Retries}

@@ -44,6 +44,12 @@ const (
 	// Health has no frames. The helper exits with 0 if the service of its container is ready. It is the health check that
 	// an engine runs, so that the real check runs only once.
 	Health Mode = "health"
+
+	// These modes have no frames either. They serve the manager in a cluster, which cannot unset the variables of
+	// process 1 for a command. An older helper prints Greeting instead of their answer.
+	SearchFolders   Mode = "search-folders"   // prints a JSON array with a dbscan.Result for each argument
+	ListWritten     Mode = "list-written"     // prints a JSON array of the files that the program wrote outside of volumes
+	ReplaceSettings Mode = "replace-settings" // reads new user data, whose size is the argument
 )
 
 // Request asks for a session with an instance.

@@ -357,7 +357,7 @@ func (h *effectHandler) serve(ctx context.Context, recovered journal.Recovered) 
 	defer func() {
 		stop()
 		h.wg.Wait()
-		if errors.Is(context.Cause(ctx), ErrHandover) && !h.released {
+		if isHandover(ctx) && !h.released {
 			h.cfg.Handover.keepServices(h.services)
 		}
 		err = errors.Join(err, h.services.Close(h.released), h.balancer.Close(h.released), h.shutDown())
@@ -391,7 +391,8 @@ func (h *effectHandler) serve(ctx context.Context, recovered journal.Recovered) 
 	if h.cfg.ReadinessPort != 0 {
 		h.readiness.address = ":" + strconv.Itoa(h.cfg.ReadinessPort)
 		h.readiness.stopDelay = h.cfg.StopDelay
-		defer h.showReadiness(false)
+		h.readiness.adopt(h.cfg.Handover.takeListener())
+		defer h.endReadiness(ctx)
 	}
 
 	if h.cfg.EndsWithMachine {

@@ -1,8 +1,10 @@
 package agentd
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 
 	"github.com/roboconf/workbench/runtime/agent"
@@ -22,6 +24,22 @@ type Handover struct {
 	Scope string
 
 	services *service.Detached
+	listener net.Listener // the open port of readiness
+}
+
+// isHandover reports whether the agent is ending in order to continue for another machine.
+func isHandover(ctx context.Context) bool { return errors.Is(context.Cause(ctx), ErrHandover) }
+
+// takeListener returns the listener that the previous call of Run has left, or nil. h may be nil.
+func (h *Handover) takeListener() net.Listener {
+	if h == nil {
+		return nil
+	}
+
+	listener := h.listener
+	h.listener = nil
+
+	return listener
 }
 
 // keepServices keeps the services of a supervisor for the next call of Run.

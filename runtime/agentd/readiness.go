@@ -21,6 +21,31 @@ type readiness struct {
 	isServing bool
 	listener  net.Listener
 	closedAt  time.Time
+	// adoptUntil is set while the port is still open for the agent that has handed over the running programs.
+	adoptUntil time.Time
+}
+
+// adoptionTimeout is how long the port stays open after a handover while the programs are not yet known to be ready.
+const adoptionTimeout = 30 * time.Second
+
+// detach returns the listener without closing it, or nil if the port is closed.
+func (r *readiness) detach() net.Listener {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	listener := r.listener
+	r.listener = nil
+	r.address = ""
+
+	return listener
+}
+
+// adopt continues with the result of detach, so that the cluster keeps sending requests during a handover.
+func (r *readiness) adopt(listener net.Listener) {
+	if listener != nil {
+		r.listener = listener
+		r.adoptUntil = time.Now().Add(adoptionTimeout)
+	}
 }
 
 // set opens or closes the port. After an error, the next call tries again.
@@ -28,6 +53,11 @@ func (r *readiness) set(isServing bool) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
+	if isServing {
+		r.adoptUntil = time.Time{}
+	}
+
+	isServing = isServing || time.Now().Before(r.adoptUntil)
 	r.isServing = isServing
 
 	if r.address == "" || isServing == (r.listener != nil) {
@@ -86,6 +116,16 @@ func (r *readiness) awaitWithdrawal(ctx context.Context) {
 func (h *effectHandler) showReadiness(isServing bool) {
 	if err := h.readiness.set(isServing); err != nil {
 		h.cfg.Log.Warn("answer the readiness probe", "error", err)
+	}
+}
+
+// endReadiness closes the port when the agent ends, unless it continues for another machine.
+func (h *effectHandler) endReadiness(ctx context.Context) {
+	listener := h.readiness.detach()
+	if isHandover(ctx) {
+		h.cfg.Handover.listener = listener
+	} else if listener != nil {
+		_ = listener.Close() // Nothing was written.
 	}
 }
 

@@ -249,6 +249,7 @@ func (c *component) machineProperties() map[string]string {
 	all[model.DockerReads] = c.readsProperty()
 	all[template.VariablesKey+"_FILES"] = c.labFilesDigest()
 	all[variablePrefix+program.Variable(c.name)] = encoded
+	all[variablePrefix+program.WritableVariable] = c.imageConfig.Writable
 	all[variablePrefix+program.HeldVariable] = c.heldPorts().String()
 	maps.DeleteFunc(all, func(key, value string) bool {
 		// A label is kept even if it is empty.

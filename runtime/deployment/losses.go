@@ -23,7 +23,7 @@ import (
 type writtenFileSet struct {
 	files   []string
 	moved   bool // The machine that replaces this one gets the files.
-	unknown bool // A cluster does not list the files, and an engine may fail to list them.
+	unknown bool // The platform could not list the files.
 }
 
 // findLosses records in c.losses the steps that can lose data. It returns notes about the affected files and mounts.
@@ -44,7 +44,7 @@ func (p *planner) findLosses(
 
 		st, _ := c.Before.Status(step.Path)
 		if spec, runsImage := p.imageMachine(c.Before, step.Path); runsImage {
-			images[step.Path] = found.lookup(ctx, p.capabilities.Replacer, spec)
+			images[step.Path] = found.lookup(ctx, p.capabilities.WrittenFileLister, spec)
 		}
 
 		i := model.Find(c.Before.Instances, step.Path)
@@ -159,8 +159,8 @@ func (p *planner) listWrittenFiles(
 	ctx context.Context, app api.App, replaced map[string]plan.Replacement,
 ) writtenFilesCache {
 	found := writtenFilesCache{}
-	replacer := p.capabilities.Replacer
-	if replacer == nil {
+	lister := p.capabilities.WrittenFileLister
+	if lister == nil {
 		return found
 	}
 
@@ -175,7 +175,7 @@ func (p *planner) listWrittenFiles(
 
 		slots <- struct{}{}
 		queries.Go(func() {
-			written := queryWrittenFiles(ctx, replacer, machine)
+			written := queryWrittenFiles(ctx, lister, machine)
 			<-slots
 
 			mu.Lock()
@@ -192,27 +192,32 @@ func (p *planner) listWrittenFiles(
 func (p *planner) imageMachine(app api.App, path string) (machine target.Spec, runsImage bool) {
 	st, _ := app.Status(path)
 	requested := app.Requested[path]
-	machine = target.Spec{Key: p.machineKey(p.Name, st), Properties: platform.ModelKeys(requested)}
+	machine = target.Spec{
+		Key:        p.machineKey(p.Name, st),
+		ID:         st.MachineID,
+		Component:  st.Component,
+		Properties: platform.ModelKeys(requested),
+	}
 
 	return machine, requested[model.DockerImageID] != ""
 }
 
 // queryWrittenFiles asks a platform for the files that the program of a machine has written.
-func queryWrittenFiles(ctx context.Context, replacer platform.Replacer, machine target.Spec) writtenFileSet {
-	files, moved, err := replacer.WrittenFiles(ctx, machine)
+func queryWrittenFiles(ctx context.Context, lister platform.WrittenFileLister, machine target.Spec) writtenFileSet {
+	files, moved, err := lister.WrittenFiles(ctx, machine)
 	return writtenFileSet{files: files, moved: moved, unknown: err != nil}
 }
 
-// lookup returns the files that the program of a machine has written. It asks replacer only once for each machine.
+// lookup returns the files that the program of a machine has written. It asks lister only once for each machine.
 func (found writtenFilesCache) lookup(
-	ctx context.Context, replacer platform.Replacer, machine target.Spec,
+	ctx context.Context, lister platform.WrittenFileLister, machine target.Spec,
 ) writtenFileSet {
-	if replacer == nil {
+	if lister == nil {
 		return writtenFileSet{unknown: true}
 	}
 
 	if _, asked := found[machine.Key]; !asked {
-		found[machine.Key] = queryWrittenFiles(ctx, replacer, machine)
+		found[machine.Key] = queryWrittenFiles(ctx, lister, machine)
 	}
 
 	return found[machine.Key]

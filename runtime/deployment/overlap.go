@@ -59,7 +59,7 @@ type storageFacts struct {
 	database         string // the path of a database in the volumes
 	ambiguousFolder  string // a folder with files whose name does not show that they are plain files
 	unsearchedFolder string // a folder that had to be searched, but could not be
-	unshared         bool   // A replica would get its own empty volumes, as in a cluster.
+	unshared         bool   // A replica would get its own empty volumes.
 
 	exclusive []string // the folders that must not have two writers
 	tooLarge  bool     // The exclusive folders are too large for a snapshot.
@@ -72,17 +72,19 @@ const maxSnapshotBytes = 256 << 20
 // wantsReplica reports whether a temporary replica would be of any use.
 func (s serviceFacts) wantsReplica() bool { return s.surgeRequested || s.getsRequests || s.wantTrial }
 
-// addClients records in s what a replica could do for the clients of a machine with the given properties. Only a
-// container engine can start a replica without the published ports, or as a trial.
-func (s *serviceFacts) addClients(callers plan.Callers, properties map[string]string, onEngine, mayTry bool) {
+// addClients records in s what a replica could do for the clients of a machine with the given properties.
+func (s *serviceFacts) addClients(
+	callers plan.Callers, properties map[string]string, replicas target.ReplicaSupport, mayTry bool,
+) {
 	publishes := properties[model.DockerPorts] != ""
 	proxied := len(ingress.ProxiedPorts(properties)) > 0
 	hasClients := callers != plan.NoCallers || publishes || proxied
+	getsPublicRequests := publishes && replicas.SharedPorts
 
 	s.isBalanced = callers == plan.CallersFollow
-	s.getsRequests = proxied || (s.isBalanced && (onEngine || !publishes))
-	s.wantTrial = onEngine && mayTry && hasClients
-	s.needsOwnAddress = publishes || callers == plan.CallersByName
+	s.getsRequests = proxied || getsPublicRequests || (s.isBalanced && (replicas.HidesPorts || !publishes))
+	s.wantTrial = replicas.Trials && mayTry && hasClients
+	s.needsOwnAddress = (publishes && !replicas.SharedPorts) || callers == plan.CallersByName
 }
 
 // overlapFor returns how a service is replaced.
@@ -211,7 +213,7 @@ func (p *planner) planOverlaps(
 	wanted := wantedProperties(c)
 	instances := plan.PermanentInstances(c.Before.Statuses)
 	allServices := sync.OnceValue(func() *services.Map { return services.Of(c.deployedFiles.App) })
-	onEngine := p.capabilities.VolumeSearcher != nil
+	replicas := p.capabilities.Replicas
 	rollsBack := p.environmentChanges(files).Rollback == environment.RollbackOn
 
 	for _, st := range instances {
@@ -227,7 +229,7 @@ func (p *planner) planOverlaps(
 			plan.AsksForSurge(wantedState(c.files, files.Wanted), deployed.Have(c.Before), st.Component)
 		if _, isReplaced := replaced[path]; isReplaced {
 			mayTry := facts.surgeRequested || (rollsBack && facts.isProgram)
-			facts.addClients(plan.CallersOf(graph, st.Component, instances), wanted[path], onEngine, mayTry)
+			facts.addClients(plan.CallersOf(graph, st.Component, instances), wanted[path], replicas, mayTry)
 		}
 		if image.HasExclusiveNetwork(wanted[path]) {
 			result.kinds[path] = plan.OverlapNever
@@ -237,11 +239,8 @@ func (p *planner) planOverlaps(
 			continue
 		}
 
-		spec := target.Spec{
-			Key:        p.machineKey(p.Name, machine),
-			Properties: platform.ModelKeys(c.Before.Requested[path]),
-		}
-		written := found.lookup(ctx, p.capabilities.Replacer, spec)
+		spec, _ := p.imageMachine(c.Before, path)
+		written := found.lookup(ctx, p.capabilities.WrittenFileLister, spec)
 		facts.hasWrittenFiles = written.moved && len(written.files) > 0
 		facts.storage = inspectStorage(ctx, p.capabilities.VolumeSearcher, spec, wanted[path], facts.surgeRequested)
 
@@ -249,7 +248,7 @@ func (p *planner) planOverlaps(
 		facts.isMentioned = isMentioned(allServices(), st.Path)
 
 		result.kinds[path] = overlapFor(facts)
-		result.successors[path] = onEngine && facts.allowsSuccessor()
+		result.successors[path] = replicas.Successors && facts.allowsSuccessor()
 		result.snapshots[path] = facts.snapshotFolders()
 		if !files.Live && !files.AtOnce { // Such plans start no replica anyway.
 			result.warnings[path] = facts.stopWarning()

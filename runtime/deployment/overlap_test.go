@@ -123,7 +123,7 @@ func TestReplicaOnlyStaysIfNothingDependsOnTheOldContainer(t *testing.T) {
 		},
 	} {
 		facts := serviceFacts{isProgram: true, isMovable: true}
-		facts.addClients(tt.callers, tt.properties, true, true)
+		facts.addClients(tt.callers, tt.properties, target.ReplicaSupport{Trials: true, HidesPorts: true}, true)
 		if tt.change != nil {
 			tt.change(&facts)
 		}

@@ -14,7 +14,7 @@ var incidentalKeys = []string{
 	"docker.endpoint", "docker.network", "docker.agent", "docker.agent.args", "docker.recipes", "docker.debian",
 	"docker.option.env.ROBOCONF_PEERS", "docker.option.env.ROBOCONF_HELD_PORTS",
 	"docker.option.env.ROBOCONF_CHECK_PAGE", "docker.option.env.ROBOCONF_OPTIONAL_PORTS",
-	model.DockerPackages, model.DockerReads,
+	"docker.option.env.ROBOCONF_WRITABLE", model.DockerPackages, model.DockerReads,
 }
 
 // containerSettings returns the properties of a machine that only a new container can change, in a comparable form.

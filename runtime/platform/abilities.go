@@ -37,8 +37,17 @@ type ImageReceiver interface {
 	RemoveImages(ctx context.Context) error
 }
 
+// WrittenFileLister is a Provider of containers that can list what their programs have written.
+type WrittenFileLister interface {
+	// WrittenFiles returns the files that the program of an image has written into its own folder, outside of volumes.
+	// moved is true if the next machine gets them.
+	WrittenFiles(ctx context.Context, s target.Spec) (files []string, moved bool, err error)
+}
+
 // Replacer is a Provider of containers that can access their files.
 type Replacer interface {
+	WrittenFileLister
+
 	// KeepData arranges that, when a machine is destroyed, the next machine at the same path gets its data.
 	KeepData(k target.Key) error
 	// HasOtherImage reports whether the image that the properties name now differs from the image that the machine
@@ -46,9 +55,6 @@ type Replacer interface {
 	HasOtherImage(ctx context.Context, s target.Spec) (bool, error)
 	// TakenPort describes the host port that keeps a stopped machine from starting, or returns "" if there is none.
 	TakenPort(ctx context.Context, s target.Spec) (i18n.Text, error)
-	// WrittenFiles returns the files that the program of an image has written into its own folder, outside of volumes.
-	// moved is true if the next machine gets them.
-	WrittenFiles(ctx context.Context, s target.Spec) (files []string, moved bool, err error)
 	// SeesFiles reports whether containers can mount files of this host.
 	SeesFiles() bool
 }

@@ -33,10 +33,11 @@ type Capabilities struct {
 	OneOffRunner      OneOffRunner
 
 	// Data.
-	VolumeStore    VolumeStore
-	VolumeSearcher VolumeSearcher
-	HostKeeper     HostKeeper
-	DiskLister     DiskLister
+	VolumeStore       VolumeStore
+	VolumeSearcher    VolumeSearcher
+	WrittenFileLister WrittenFileLister
+	HostKeeper        HostKeeper
+	DiskLister        DiskLister
 
 	// What users see of machines.
 	Observer      Observer
@@ -53,6 +54,9 @@ type Capabilities struct {
 	BackupHandler target.BackupHandler
 	Priced        target.Priced
 	AddressKeeper AddressKeeper
+
+	// Replicas says what a temporary replica of an image can do.
+	Replicas target.ReplicaSupport
 }
 
 // BackupMaker is a Provider whose handler cannot make backups by itself, because it does not know the environment.
@@ -91,6 +95,7 @@ func CapabilitiesOf(provider Provider) Capabilities {
 
 	c.VolumeStore, _ = provider.(VolumeStore)
 	c.VolumeSearcher, _ = provider.(VolumeSearcher)
+	c.WrittenFileLister, _ = provider.(WrittenFileLister)
 	c.HostKeeper, _ = provider.(HostKeeper)
 	c.DiskLister, _ = provider.(DiskLister)
 
@@ -111,6 +116,12 @@ func CapabilitiesOf(provider Provider) Capabilities {
 
 	if maker, ok := provider.(BackupMaker); ok {
 		c.BackupHandler = maker.BackupHandler()
+	}
+
+	if supporter, ok := handler.(target.ReplicaSupporter); ok {
+		c.Replicas = supporter.ReplicaSupport()
+	} else if c.VolumeSearcher != nil { // a container engine
+		c.Replicas = target.ReplicaSupport{Trials: true, Successors: true, HidesPorts: true}
 	}
 
 	return c

@@ -82,6 +82,10 @@ func (p *Program) Run(ctx context.Context) int {
 			return healthExitCode()
 		}
 
+		if code, found := p.answerCluster(q); found {
+			return code
+		}
+
 		if q.Mode == execwire.OneOff && pid1.Wanted() {
 			return pid1.RunOnce()
 		}
@@ -532,6 +536,8 @@ func extractImagePrograms(c *agentd.Config) {
 		switch name, value, _ := strings.Cut(v, "="); {
 		case name == program.HeldVariable:
 			c.Held = program.ParseHeldPorts(value)
+		case name == program.WritableVariable:
+			// Only printWrittenFiles reads it.
 		case name == program.PeersVariable:
 			c.Peers = strings.FieldsFunc(value, func(r rune) bool { return r == ',' })
 		case strings.HasPrefix(name, program.VariablePrefix):

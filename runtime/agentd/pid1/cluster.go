@@ -39,7 +39,7 @@ func loadSettings(file string) error {
 		return fmt.Errorf("read %s: %w", file, err)
 	}
 
-	variables["ROBOCONF_AGENT_PARAMETERS"] = "file://" + file
+	variables["ROBOCONF_AGENT_PARAMETERS"] = "file://" + linkSettings(file)
 
 	// In a swarm, the route to the manager leaves by a bridge whose addresses repeat on each node.
 	hosts, _ := os.ReadFile("/etc/hosts") // without an address, the agent uses the address of the route

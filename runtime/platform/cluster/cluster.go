@@ -68,6 +68,8 @@ var _ interface {
 	platform.LogReader
 	platform.Observer
 	platform.Reviewer
+	platform.VolumeSearcher
+	platform.WrittenFileLister
 	target.ConsoleReader
 } = (*provider)(nil)
 
@@ -140,7 +142,7 @@ func (p *provider) Properties(m manager.Machine, _ []string) map[string]string {
 
 	platform.AddDescription(all, m.Properties)
 	removeDisallowedPorts(all)
-	addHostNames(all, plain, m.Path)
+	addHostNames(all, plain, m)
 	addReplicaNames(all, m)
 
 	if runsImage(plain) {

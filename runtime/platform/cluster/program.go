@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/plugin/program"
@@ -56,8 +57,17 @@ func BuiltImages(environment map[string]string, t *template.Template) map[string
 }
 
 // addHostNames adds to all the name and the aliases by which the other machines of an application with images reach a
-// machine.
-func addHostNames(all, described map[string]string, machine string) {
+// machine. Other machines must not find a temporary replica of an image, which is not known to work. A successor needs
+// the names of its original, but a plan only starts one if nothing calls them.
+func addHostNames(all, described map[string]string, m manager.Machine) {
+	machine := m.Path
+	if m.SurgeOf != "" && runsImage(described) {
+		if described[model.DockerSuccessor] == "" {
+			return
+		}
+		machine = m.SurgeOf
+	}
+
 	names := aliasesOf(described)
 	if _, ok := described[modelPeers]; ok || runsImage(described) {
 		names = append(names, path.Base(machine))

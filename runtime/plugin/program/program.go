@@ -6,8 +6,8 @@ package program
 
 import (
 	"encoding/base64"
-	"encoding/json"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"strings"
 	"time"
@@ -42,6 +42,10 @@ const PeersVariable = "ROBOCONF_PEERS"
 // SucceedsVariable names the variable of a successor that holds the path of the machine that it will become. See
 // model.DockerSuccessor.
 const SucceedsVariable = "ROBOCONF_SUCCEEDS"
+
+// WritableVariable names the variable of a machine that holds the value of image.LabelWritable, because the engine of a
+// cluster does not show the labels of an image.
+const WritableVariable = "ROBOCONF_WRITABLE"
 
 // OptionalPortsVariable names the variable of a machine that is true if its program may leave its ports closed.
 const OptionalPortsVariable = "ROBOCONF_OPTIONAL_PORTS"

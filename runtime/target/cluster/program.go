@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/execwire"
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agentd/pid1"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -97,6 +99,20 @@ func (w *Workload) configureProgram(p map[string]string, host, port string) {
 
 	w.Image = p[ProgramImageKey]
 	w.Command = []string{agentFile}
+}
+
+// AgentCommand returns the command that runs the agent of a machine with a Program in a mode without frames.
+func AgentCommand(mode execwire.Mode, args ...string) []string {
+	command := execwire.Request{Mode: mode, Path: "/", Args: args}.Command()
+	command[0] = agentFile
+
+	return command
+}
+
+// IsSuccessor reports whether a machine is a temporary replica whose container will become that of its original.
+func IsSuccessor(s target.Spec) bool {
+	label := strings.TrimPrefix(model.DockerSuccessor, model.DockerLabelPrefix)
+	return s.SurgeOf != "" && s.Properties[ProgramLabelPrefix+label] == s.Key.Scope
 }
 
 // Shell returns the command of a shell on a machine, which may run the image of a component.

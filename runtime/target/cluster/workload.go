@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/internal/secretenv"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agentd/pid1"
+	"github.com/roboconf/workbench/runtime/plugin/program"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -132,7 +133,13 @@ func invalid(s target.Spec, key string, err error) error {
 // are passed this way because they may be secrets.
 func settingsText(s target.Spec) string {
 	variables := WithoutPrefix(s.Properties, VariablePrefix)
-	words := strings.NewReplacer("<application-name>", s.Key.App, "<scoped-instance-path>", s.Key.Scope)
+	scope := s.Key.Scope
+	if IsSuccessor(s) {
+		scope = s.SurgeOf
+		variables[program.SucceedsVariable] = scope
+	}
+
+	words := strings.NewReplacer("<application-name>", s.Key.App, "<scoped-instance-path>", scope)
 	for name, value := range variables {
 		variables[name] = words.Replace(value)
 	}

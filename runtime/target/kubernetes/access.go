@@ -125,6 +125,6 @@ func (h *Handler) Shell(ctx context.Context, s target.Spec, t cluster.Terminal, 
 func (h *Handler) FollowLog(ctx context.Context, s target.Spec, after time.Time, take func(time.Time, string)) error {
 	return h.withClient("read the log of", s, func(c *kubeapi.Client) error {
 		o := kubeapi.LogOptions{Container: containerName, After: after, Tail: logTail, Follow: true}
-		return c.Log(ctx, kubeapi.PodName(nameOf(s.Key)), o, take)
+		return c.Log(ctx, kubeapi.PodName(statefulSetName(s)), o, take)
 	})
 }

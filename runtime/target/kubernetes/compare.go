@@ -25,7 +25,7 @@ func (d *differences) add(what, want, has string) {
 func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Difference, error) {
 	var d differences
 	err := h.withStatefulSet(ctx, "compare the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
-		b, err := newBlueprint(s)
+		b, err := newBlueprint(asStored(s, set))
 		if err == nil {
 			err = b.loadService(ctx, c, set)
 		}
@@ -38,7 +38,7 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 		}
 
 		d = compareStatefulSets(b.statefulSet(), set)
-		if k, labelled := target.KeyOf(set.Annotations); !labelled || k != s.Key {
+		if k, labelled := target.KeyOf(set.Annotations); !labelled || k != b.spec.Key {
 			d.add("labels", s.Key.String(), "")
 		}
 
@@ -160,7 +160,7 @@ func describePorts(s *kubeapi.Service) string {
 // restart.
 func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 	return h.withStatefulSet(ctx, "label the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
-		b, err := newBlueprint(s)
+		b, err := newBlueprint(asStored(s, set))
 		if err == nil {
 			err = b.loadService(ctx, c, set)
 		}
@@ -178,13 +178,13 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 			change.Labels[name] = &value
 		}
 
-		for name, value := range s.Labels() {
+		for name, value := range b.spec.Labels() {
 			change.Annotations[name] = &value
 		}
 
 		for _, o := range b.dependents() {
 			found, err := c.Get(ctx, o.Metadata().Name, o)
-			if found && (o.Metadata().OwnedBy(set) || (isKeptService(o) && belongsTo(o, s))) {
+			if found && (o.Metadata().OwnedBy(set) || (isKeptService(o) && belongsTo(o, b.spec))) {
 				if err = c.Patch(ctx, o, change); err == nil {
 					err = b.updateServiceType(ctx, c, o)
 				}

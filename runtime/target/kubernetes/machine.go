@@ -16,7 +16,7 @@ const startingPoll = 2 * time.Second
 // findStatefulSet returns the StatefulSet of a machine, or nil if there is none.
 func findStatefulSet(ctx context.Context, c *kubeapi.Client, s target.Spec) (*kubeapi.StatefulSet, error) {
 	set := &kubeapi.StatefulSet{}
-	if found, err := c.Get(ctx, nameOf(s.Key), set); !found || !belongsTo(set, s) {
+	if found, err := c.Get(ctx, statefulSetName(s), set); !found || !isStatefulSetOf(set, s) {
 		return nil, err
 	}
 	return set, nil
@@ -32,7 +32,7 @@ func (h *Handler) withStatefulSet(
 			return err
 		}
 		if set == nil {
-			return &target.Error{Class: target.NotFound, Err: i18n.Errorf("the StatefulSet %s is gone", nameOf(s.Key))}
+			return &target.Error{Class: target.NotFound, Err: i18n.Errorf("the StatefulSet %s is gone", statefulSetName(s))}
 		}
 
 		return run(c, set)
@@ -89,6 +89,10 @@ func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, er
 
 		set := b.statefulSet()
 		if err := b.ensureObject(ctx, c, set); err != nil {
+			return err
+		}
+
+		if err := b.takeOverSuccessor(ctx, c, set); err != nil {
 			return err
 		}
 
@@ -169,14 +173,17 @@ func (b *blueprint) ensureDependents(ctx context.Context, c *kubeapi.Client, set
 func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
 	m := target.Machine{Key: s.Key}
 	err := h.withClient("look at the machine", s, func(c *kubeapi.Client) error {
-		set, err := findStatefulSet(ctx, c, s)
-		if err != nil {
+		set := &kubeapi.StatefulSet{}
+		found, err := c.Get(ctx, statefulSetName(s), set)
+		switch {
+		case err != nil:
 			return err
-		}
-
-		if set == nil {
+		case !found:
 			m, err = observeWithoutStatefulSet(ctx, c, s)
 			return err
+		case !isStatefulSetOf(set, s): // such as a successor before its handover, or its temporary replica afterwards
+			m.Phase = target.Absent
+			return nil
 		}
 
 		pod, waiting, err := c.PodOf(ctx, set)
@@ -196,11 +203,11 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 func observeWithoutStatefulSet(ctx context.Context, c *kubeapi.Client, s target.Spec) (target.Machine, error) {
 	m := target.Machine{Key: s.Key}
 	pod := &kubeapi.Pod{}
-	switch found, err := c.Get(ctx, kubeapi.PodName(nameOf(s.Key)), pod); {
+	switch found, err := c.Get(ctx, kubeapi.PodName(statefulSetName(s)), pod); {
 	case err != nil:
 		return m, err
-	case found && belongsTo(pod, s):
-		m.ID, m.Phase, m.Waiting = nameOf(s.Key), target.Deleting, pod.Obstacle().Text
+	case found && (belongsTo(pod, s) || isOfSuccessor(pod, s)):
+		m.ID, m.Phase, m.Waiting = statefulSetName(s), target.Deleting, pod.Obstacle().Text
 	case s.ID != "": // the API reads its own writes, so it will not appear later
 		m.Phase = target.Absent
 		m.Reason = "its StatefulSet was deleted"
@@ -264,6 +271,11 @@ func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
 			return err
 		}
 
+		s, isGone, err := destroyedAs(ctx, c, s)
+		if err != nil || isGone {
+			return err
+		}
+
 		named := kubeapi.Meta{Name: nameOf(s.Key)}
 		pod := &kubeapi.Pod{Meta: kubeapi.Meta{Name: kubeapi.PodName(named.Name)}}
 		for _, o := range []kubeapi.Object{
@@ -305,7 +317,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 			}
 
 			if k, ours := machineKeyOf(domain, &set); ours && set.Name == nameOf(k) {
-				all = append(all, machineOf(k, &set, pod))
+				all = append(all, machineOf(currentKeyOf(k, &set), &set, pod))
 			}
 		}
 

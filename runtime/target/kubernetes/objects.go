@@ -120,7 +120,8 @@ func (o options) applyPlacement(pod *kubeapi.PodSpec) {
 type blueprint struct {
 	options
 	cluster.Workload
-	spec target.Spec
+	spec      target.Spec // see asLabelled
+	successor string      // the value of annotationSuccessor; "" for other machines
 
 	// loadService sets these fields.
 	keptService      *kubeapi.Service // nil if there is none yet
@@ -144,7 +145,11 @@ func newBlueprint(s target.Spec) (*blueprint, error) {
 	s.Properties = maps.Clone(s.Properties)
 	delete(s.Properties, cluster.VariablePrefix+program.PeersVariable)
 	w, err := cluster.WorkloadOf(s)
-	b := &blueprint{options: readOptions(r), Workload: w, spec: s}
+	b := &blueprint{options: readOptions(r), Workload: w, spec: asLabelled(s)}
+	if cluster.IsSuccessor(s) {
+		b.successor = s.Key.Scope
+	}
+
 	b.chooseClaims(applicationClaims{}, workloads{})
 
 	return b, cmp.Or(r.Err("", ""), err)
@@ -184,6 +189,9 @@ func (b *blueprint) statefulSet() *kubeapi.StatefulSet {
 	meta := b.meta()
 	if b.isTemporaryReplica() {
 		meta.Annotations[annotationSurgeOf] = b.spec.SurgeOf
+	}
+	if b.successor != "" {
+		meta.Annotations[annotationSuccessor] = b.successor
 	}
 
 	return &kubeapi.StatefulSet{Meta: meta, Spec: kubeapi.StatefulSetSpec{
