@@ -110,6 +110,9 @@ func (h *Handler) Compare(ctx context.Context, spec target.Spec) (list []target.
 	err = h.withSession(ctx, "compare the machine", spec, func(ctx context.Context, s session) error {
 		service, err := s.findService(ctx)
 		if err == nil {
+			err = s.loadRecords(ctx)
+		}
+		if err == nil {
 			list = s.findDrift(service.Spec)
 		}
 		return err

@@ -61,6 +61,10 @@ func (s session) createService(ctx context.Context) (id string, err error) {
 		return "", err
 	}
 
+	if err := s.loadRecords(ctx); err != nil {
+		return "", err
+	}
+
 	networkID, err := s.ensureNetwork(ctx)
 	if err != nil {
 		return "", err
@@ -267,6 +271,9 @@ func (h *Handler) Advance(ctx context.Context, spec target.Spec, seen target.Mac
 				to.Mode.Replicated = &swarm.ReplicatedService{Replicas: new(uint64(1))}
 			})
 	case seen.Phase == target.Running && len(targetkeys.VolumesOf(spec.Properties)) > 0:
+		h.placementMu.Lock() // Other users of a volume update the same record.
+		defer h.placementMu.Unlock()
+
 		err := h.withSession(ctx, "record the volumes of", spec, markVolumesUsed)
 		return err == nil, 0, err
 	case seen.Phase == target.Creating && seen.Hindered: // Its installer may have been removed.

@@ -165,17 +165,13 @@ func (n *node) whyUnsuitable(s settings) i18n.Text {
 		}
 	}
 
-	isDriver := func(p swarm.PluginDescription) bool {
-		return p.Type == "Volume" && (p.Name == s.volumeDriver.Name || p.Name == s.volumeDriver.Name+":latest")
-	}
 	switch need := s.reservation(); {
 	case unavailableState(n.Node) != "":
 		return i18n.Textf("is %s", unavailableState(n.Node))
 	case n.Description.Platform.OS != "linux":
 		return "does not run Linux"
-	case len(s.Volumes) > 0 && s.volumeDriver.Name != "local" &&
-		!slices.ContainsFunc(n.Description.Engine.Plugins, isDriver):
-		return i18n.Textf("lacks the volume driver %s", s.volumeDriver.Name)
+	case n.missingDriver(s) != "":
+		return i18n.Textf("lacks the volume driver %s", n.missingDriver(s))
 	case need.MemoryBytes > max(n.free.MemoryBytes, 0):
 		return i18n.Textf("has %s left for %s = %s",
 			formatMemory(n.free.MemoryBytes), cluster.MemoryKey, formatMemory(need.MemoryBytes))
@@ -193,22 +189,42 @@ func (n *node) whyUnsuitable(s settings) i18n.Text {
 	return ""
 }
 
-// findVolumeNode returns the node that has the volumes of a machine, or nil if none of the volumes exists yet. It fails
-// if another service uses one of them, if a record has an unknown format, or if they are not all on one node of the
-// swarm.
+// missingDriver returns a driver of the machine's volumes that the node lacks, or "".
+func (n *node) missingDriver(s settings) string {
+	for _, v := range s.Volumes {
+		driver := s.driverOf(v).Name
+		isDriver := func(p swarm.PluginDescription) bool {
+			return p.Type == "Volume" && (p.Name == driver || p.Name == driver+":latest")
+		}
+
+		if driver != localDriver && !slices.ContainsFunc(n.Description.Engine.Plugins, isDriver) {
+			return driver
+		}
+	}
+
+	return ""
+}
+
+// findVolumeNode returns the node that has the volumes of a machine, or else the volumes that must be with them. It
+// returns nil if none of them exists yet. It fails if the machine must not share one of them with its current user, if
+// a record has an unknown format, or if they are not all on one node of the swarm.
 func (inv inventory) findVolumeNode(s settings) (found *node, err error) {
+	s = s.withRecords(inv.volumeRecords)
 	for _, v := range s.Volumes {
 		name := s.volumeName(v)
 		record, recorded := inv.volumeRecords[name]
-		user := serviceUsingVolume(inv.services, name)
+		user := s.conflictingService(inv.services, v)
 		n := inv.findNode(record.Spec.Labels[labelNode])
 		switch {
-		case user != "" && user != s.serviceName():
+		case user != "":
 			return nil, i18n.Errorf("the service %s uses its volume %s; destroy that deployment first, "+
 				"or see roboconf orphans", user, name)
 		case !recorded:
 		case checkRecordFormat(record) != nil:
 			return nil, checkRecordFormat(record)
+		case s.checkSharedDriver(record) != nil:
+			return nil, s.checkSharedDriver(record)
+		case s.reachesAllNodes(v):
 		case n == nil:
 			return nil, i18n.Errorf("its volume %s is on the node %s, which has left the swarm; "+
 				"after docker config rm %[1]s, it gets a new one", name, record.Spec.Labels[labelHostname])
@@ -220,7 +236,21 @@ func (inv inventory) findVolumeNode(s settings) (found *node, err error) {
 		}
 	}
 
+	for _, name := range s.groupVolumeNames() {
+		found = cmp.Or(found, inv.findNode(inv.volumeRecords[name].Spec.Labels[labelNode]))
+	}
+
 	return found, nil
+}
+
+// planVolumes notes that the new volumes of a machine will be on a node, so that their other users follow.
+func (inv inventory) planVolumes(s settings, n *node) {
+	s = s.withRecords(inv.volumeRecords)
+	for _, v := range s.volumesOfOneNode() {
+		if _, recorded := inv.volumeRecords[s.volumeName(v)]; !recorded {
+			inv.volumeRecords[s.volumeName(v)] = swarm.Config{Spec: s.newRecord(v, n)}
+		}
+	}
 }
 
 // maxNodesInError is how many nodes an error names.
@@ -230,6 +260,7 @@ const maxNodesInError = 5
 // with existing volumes gets their node. Otherwise it prefers the node with the fewest volumes, and then with the most
 // unreserved memory.
 func (inv inventory) reserveNode(s settings) (*node, error) {
+	s = s.withRecords(inv.volumeRecords)
 	pinned, err := inv.findVolumeNode(s)
 	if err != nil {
 		return nil, err
@@ -260,7 +291,7 @@ func (inv inventory) reserveNode(s settings) (*node, error) {
 		return cmp.Or(cmp.Compare(a.volumeCount, b.volumeCount), cmp.Compare(b.free.MemoryBytes, a.free.MemoryBytes))
 	}))
 	if pinned == nil {
-		best.volumeCount += len(s.Volumes)
+		best.volumeCount += len(s.volumesOfOneNode())
 	}
 
 	best.reserve(i18n.Raw(s.spec.Key.Scope), s.reservation(), s.publishedPorts())

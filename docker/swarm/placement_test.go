@@ -122,7 +122,7 @@ func TestARecordOfFormat1BindsItsMachine(t *testing.T) {
 
 		inv := newInventory(threeNodes(), nil, nil, map[string]swarm.Config{"shop-db-data-44cbfaf3": record})
 		wantPlace(t, inv, machineWith(t, "/db", withVolume), want)
-		record.Spec.Labels["rbc.volume-format"] = "2"
+		record.Spec.Labels["rbc.volume-format"] = "3"
 		wantPlace(t, inv, machineWith(t, "/db", withVolume), "use a later roboconf")
 	}
 }

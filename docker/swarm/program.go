@@ -95,7 +95,7 @@ func (s settings) adaptToProgram(task *swarm.TaskSpec) {
 	machine.Env = cluster.Environ()
 	machine.Init = new(false)
 
-	if len(s.Volumes) > 0 {
+	if s.hasLocks() {
 		machine.Env = append(machine.Env, pid1.LocksVariable+"="+lockFolder)
 	}
 

@@ -84,11 +84,22 @@ func (inv inventory) withoutReplaced(successors []target.Spec) inventory {
 func reviewMachines(ctx context.Context, inv inventory, machines []session, r *cluster.Review) {
 	choices := map[target.Key]int{}
 	images := map[string]bool{}
+	stored := maps.Clone(inv.volumeRecords)
+	for i := range machines {
+		machines[i].records = stored
+	}
+
 	for _, s := range machines {
 		choices[s.spec.Key] = inv.countSuitableNodes(s.settings)
 		r.Notes = append(r.Notes,
 			i18n.Textf("%s becomes the service %s, with a secret of that name", s.spec.Key.Scope, s.serviceName()))
 		r.Notes = append(r.Notes, s.portNotes()...)
+
+		for _, note := range s.sharingNotes() {
+			if !slices.Contains(r.Notes, note) {
+				r.Notes = append(r.Notes, note)
+			}
+		}
 
 		if use := s.Image + " " + strings.Join(s.constraints, ","); !images[use] {
 			images[use] = true
@@ -113,7 +124,7 @@ func reviewMachines(ctx context.Context, inv inventory, machines []session, r *c
 	})
 
 	for _, s := range machines {
-		notes, err := s.reviewPlacement(ctx, inv)
+		notes, err := s.reviewPlacement(ctx, inv, choices[s.spec.Key] == 1)
 		r.Notes = append(r.Notes, notes...)
 		if err != nil {
 			r.Blockers = append(r.Blockers, i18n.Textf("%s: %s", s.spec.Key.Scope, errorReason(err)))
@@ -122,8 +133,9 @@ func reviewMachines(ctx context.Context, inv inventory, machines []session, r *c
 }
 
 // reviewPlacement checks that the names of a machine are free, that a node can run it, and that its volumes still
-// exist. It reserves the machine's resources in inv, and returns warnings about the volumes.
-func (s session) reviewPlacement(ctx context.Context, inv inventory) (notes []i18n.Text, err error) {
+// exist. It reserves the machine's resources in inv, and returns warnings about the volumes. certain means that
+// the machine has no choice of nodes.
+func (s session) reviewPlacement(ctx context.Context, inv inventory, certain bool) (notes []i18n.Text, err error) {
 	for _, service := range inv.services {
 		switch {
 		case service.Spec.Name != s.serviceName():
@@ -138,12 +150,12 @@ func (s session) reviewPlacement(ctx context.Context, inv inventory) (notes []i1
 		return nil, err
 	}
 
-	certain := inv.countSuitableNodes(s.settings) == 1
-
 	n, err := inv.reserveNode(s.settings)
-	if err != nil || len(s.Volumes) == 0 {
+	if err != nil || len(s.volumesOfOneNode()) == 0 {
 		return nil, err
 	}
+
+	inv.planVolumes(s.settings, n)
 
 	where := i18n.Raw(n.name())
 	if !certain { // The machines are created in any order.

@@ -36,6 +36,9 @@ const (
 	keyDriver     = "swarm.volume.driver"
 	keyOption     = "swarm.volume.option.<NAME>"
 	keyConstraint = "engine.constraint"
+
+	keySharedDriver = "swarm.shared-volume.driver"
+	keySharedOption = "swarm.shared-volume.option.<NAME>"
 )
 
 // The values of keyPublish.
@@ -61,7 +64,10 @@ type settings struct {
 	nodeEndpoints map[string]string
 	registryLogin registry.AuthConfig
 	volumeDriver  mount.Driver
+	sharedDriver  mount.Driver // Its name is "" if the target has none.
 	constraints   []string
+	// records are the volume records of the swarm, by name. See withRecords.
+	records map[string]swarm.Config
 }
 
 // Describe returns the description of the swarm target and its properties. It implements target.Handler.
@@ -86,6 +92,7 @@ func parseProperties(properties map[string]string) (settings, *target.Reader) {
 		hasExplicitImage: r.Text(cluster.ImageKey) != "" || cluster.RunsImage(properties),
 		publishesPorts:   r.OneOf(keyPublish, publishNone, publishHost) == publishHost,
 		volumeDriver:     mount.Driver{Name: r.Text(keyDriver), Options: r.Family(keyOption)},
+		sharedDriver:     mount.Driver{Name: r.Text(keySharedDriver), Options: r.Family(keySharedOption)},
 		constraints:      r.List(keyConstraint),
 		registryLogin: registry.AuthConfig{
 			ServerAddress: r.Text(keyRegistry),
@@ -170,8 +177,12 @@ func isBoundToAddress(p model.PublishedPort) bool {
 	return p.Address.IsValid() && !p.Address.IsUnspecified()
 }
 
-// publishedPorts returns the ports that are opened on the node.
+// publishedPorts returns the ports that are opened on the node. A temporary replica leaves them to its original.
 func (s settings) publishedPorts() (list []swarm.PortConfig) {
+	if s.isTemporaryReplica() {
+		return nil
+	}
+
 	for _, p := range s.Ports {
 		if s.publishesPorts && !isBoundToAddress(p) {
 			list = append(list, swarm.PortConfig{
@@ -219,6 +230,10 @@ func (s settings) serviceSpec(networkID, secretID, nodeID string) swarm.ServiceS
 	if nodeID != "" {
 		placement.Constraints = append(placement.Constraints, "node.id == "+nodeID)
 		machine.Labels[labelNode] = nodeID
+	}
+
+	if s.isTemporaryReplica() {
+		machine.Labels[labelSurgeOf] = s.spec.SurgeOf
 	}
 
 	if nodeID != "" && s.Program == nil {

@@ -1,7 +1,6 @@
 package swarm
 
 import (
-	"cmp"
 	"context"
 	_ "embed"
 	"fmt"
@@ -23,8 +22,8 @@ import (
 
 // A volume belongs to one node, and the swarm does not know which: a task on another node would get an empty volume. So
 // a config with the name of the volume, called its record, stores the node, and the service is constrained to that
-// node. This applies to every driver, because a node that is cut off keeps its task while the swarm would start a
-// second one.
+// node. This applies to every volume that may hold a database, because a node that is cut off keeps its task
+// while the swarm would start a second one. See sharing.go for the others.
 
 // A volume record has these labels, besides the labels of the first machine that used the volume.
 const (
@@ -41,23 +40,23 @@ const (
 	lockFolder = "/run/roboconf-locks"
 )
 
+// localDriver is the driver that each engine has.
+const localDriver = "local"
+
 //go:embed lock.sh
 var lockScript string
 
-// volumeName returns the name of a volume of the machine. The name is the same for each deployment of an environment;
-// see target.Spec.Owns.
-func (s settings) volumeName(v cluster.Volume) string {
-	owner := cmp.Or(s.spec.Origin.Environment, s.spec.Key.Domain)
-	return target.Key{Domain: owner, App: s.spec.Key.App, Scope: s.spec.Key.Scope + "/" + v.Name}.Name(maxNameLength)
-}
+// labelLockOf is on a lock volume. Its value is the name of the volume that it protects.
+const labelLockOf = "rbc.lock-of"
 
 // mounts returns the mounts for the machine's volumes and their lock volumes. The node creates the volumes that it
 // lacks.
 func (s settings) mounts() (list []mount.Mount) {
 	for _, v := range s.Volumes {
 		name := s.volumeName(v)
-		driver := mount.Driver{Name: s.volumeDriver.Name, Options: map[string]string{}}
-		for option, value := range s.volumeDriver.Options {
+		pattern := s.driverOf(v)
+		driver := mount.Driver{Name: pattern.Name, Options: map[string]string{}}
+		for option, value := range pattern.Options {
 			driver.Options[option] = strings.ReplaceAll(value, "<volume>", name)
 		}
 
@@ -65,16 +64,31 @@ func (s settings) mounts() (list []mount.Mount) {
 			Type:          mount.TypeVolume,
 			Source:        name,
 			Target:        v.Folder,
-			VolumeOptions: &mount.VolumeOptions{Labels: s.labels(), DriverConfig: &driver},
-		}, mount.Mount{
-			Type:          mount.TypeVolume,
-			Source:        name + lockSuffix,
-			Target:        lockFolder + "/" + v.Name,
-			VolumeOptions: &mount.VolumeOptions{Labels: s.labels()},
+			ReadOnly:      v.ReadOnly,
+			VolumeOptions: &mount.VolumeOptions{NoCopy: v.NoCopy, Labels: s.labels(), DriverConfig: &driver},
 		})
+
+		if lock := s.lockName(v); lock != "" {
+			labels := s.labels()
+			labels[labelLockOf] = name
+			list = append(list, mount.Mount{
+				Type:          mount.TypeVolume,
+				Source:        lock,
+				Target:        lockFolder + "/" + v.Name,
+				VolumeOptions: &mount.VolumeOptions{Labels: labels},
+			})
+		}
 	}
 
 	return list
+}
+
+func (s settings) driverOf(v cluster.Volume) mount.Driver {
+	if s.reachesAllNodes(v) {
+		return s.sharedDriver
+	}
+
+	return s.volumeDriver
 }
 
 // listVolumeRecords returns the records of all volumes, by name.
@@ -91,7 +105,7 @@ func (s session) listVolumeRecords(ctx context.Context) (map[string]swarm.Config
 }
 
 func checkRecordFormat(record swarm.Config) error {
-	if format := record.Spec.Labels[labelFormat]; format != recordFormat {
+	if format := record.Spec.Labels[labelFormat]; format != recordFormat && format != sharedRecordFormat {
 		return i18n.Errorf("the config %s has the format %s; use a later roboconf", record.Spec.Name, format)
 	}
 	return nil
@@ -111,7 +125,7 @@ func serviceUsingVolume(services []swarm.Service, volume string) string {
 }
 
 // pinVolumes chooses the node for the volumes of the machine, creates the missing volume records, and returns the ID of
-// the node. It returns "" if the machine has no volumes.
+// the node. It returns "" if no volume ties the machine to a node.
 func (s session) pinVolumes(ctx context.Context) (string, error) {
 	if len(s.Volumes) == 0 {
 		return "", nil
@@ -122,6 +136,7 @@ func (s session) pinVolumes(ctx context.Context) (string, error) {
 		return "", err
 	}
 
+	s.records = inv.volumeRecords
 	n, err := inv.reserveNode(s.settings)
 	if err != nil {
 		return "", &target.Error{Class: target.Conflict, Retry: true, Err: err}
@@ -131,26 +146,48 @@ func (s session) pinVolumes(ctx context.Context) (string, error) {
 		return "", err
 	}
 
-	labels := s.labels()
-	labels[labelNode] = n.ID
-	labels[labelHostname] = n.name()
-	labels[labelFormat] = recordFormat
+	if err := s.labelRecords(ctx); err != nil {
+		return "", err
+	}
+
 	for _, v := range s.Volumes {
-		name := s.volumeName(v)
-		if _, recorded := inv.volumeRecords[name]; recorded {
+		if _, recorded := s.records[s.volumeName(v)]; recorded {
 			continue
 		}
 
-		_, err := s.api.ConfigCreate(ctx, client.ConfigCreateOptions{Spec: swarm.ConfigSpec{
-			Annotations: swarm.Annotations{Name: name, Labels: labels},
-			Data:        fmt.Appendf(nil, "The volume %s is on the node %s.\n", name, n.name()),
-		}})
-		if err != nil {
+		if _, err := s.api.ConfigCreate(ctx, client.ConfigCreateOptions{Spec: s.newRecord(v, n)}); err != nil {
 			return "", err
 		}
 	}
 
+	if len(s.volumesOfOneNode()) == 0 {
+		return "", nil
+	}
+
 	return n.ID, nil
+}
+
+// newRecord returns the record of a new volume of a machine on the node n.
+func (s settings) newRecord(v cluster.Volume, n *node) swarm.ConfigSpec {
+	owner := s
+	owner.spec.Key.Scope = v.Identity(s.spec).Path
+
+	record := swarm.ConfigSpec{Annotations: swarm.Annotations{Name: s.volumeName(v), Labels: owner.labels()}}
+	maps.Copy(record.Labels, s.identityLabels(v))
+
+	if s.reachesAllNodes(v) {
+		record.Labels[labelSharedDriver] = s.sharedDriver.Name
+		record.Labels[labelFormat] = sharedRecordFormat
+		record.Data = fmt.Appendf(nil, "The volume %s reaches all nodes.\n", record.Name)
+		return record
+	}
+
+	record.Labels[labelNode] = n.ID
+	record.Labels[labelHostname] = n.name()
+	record.Labels[labelFormat] = recordFormat
+	record.Data = fmt.Appendf(nil, "The volume %s is on the node %s.\n", record.Name, n.name())
+
+	return record
 }
 
 // labelUsed is set on the record of a volume once a task has mounted it.
@@ -158,9 +195,9 @@ const labelUsed = "rbc.used"
 
 // markVolumesUsed records that the volumes of a running machine exist.
 func markVolumesUsed(ctx context.Context, s session) error {
-	records, err := s.listVolumeRecords(ctx)
+	err := s.loadRecords(ctx)
 	for _, v := range s.Volumes {
-		if c, recorded := records[s.volumeName(v)]; err == nil && recorded && c.Spec.Labels[labelUsed] == "" {
+		if c, recorded := s.records[s.volumeName(v)]; err == nil && recorded && c.Spec.Labels[labelUsed] == "" {
 			c.Spec.Labels[labelUsed] = "true"
 			_, err = s.api.ConfigUpdate(ctx, c.ID, client.ConfigUpdateOptions{Version: c.Version, Spec: c.Spec})
 		}
@@ -172,7 +209,8 @@ func markVolumesUsed(ctx context.Context, s session) error {
 // checkVolumesExist returns an error if a volume that was in use has been removed from its node. It returns the names
 // of the volumes that it could not check, because the engine of the node is unreachable.
 func (s session) checkVolumesExist(ctx context.Context, inv inventory, n swarm.Node) (unchecked []string, err error) {
-	for _, v := range s.Volumes {
+	s.records = inv.volumeRecords
+	for _, v := range s.volumesOfOneNode() {
 		name := s.volumeName(v)
 		if inv.volumeRecords[name].Spec.Labels[labelUsed] == "" {
 			continue
@@ -206,7 +244,8 @@ func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.Vo
 
 	err = h.withSession(ctx, "list the volumes of", spec, func(ctx context.Context, s session) error {
 		records, err := s.listVolumeRecords(ctx)
-		names := slices.Sorted(maps.Keys(records))
+		s.records = records
+		names := slices.DeleteFunc(slices.Sorted(maps.Keys(records)), s.isOnlyOfOtherMachines)
 		for _, name := range names {
 			plan.Stored = append(plan.Stored, target.Volume{
 				ID:      volumeID(records[name]),
@@ -231,8 +270,21 @@ func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.Vo
 	return plan, err
 }
 
-// volumeID returns NAME@NODE, because docker volume ls shows a volume on its node only.
+// isOnlyOfOtherMachines reports whether a record is that of a named volume which the model mounts, but not here.
+func (s settings) isOnlyOfOtherMachines(record string) bool {
+	labels := s.records[record].Spec.Labels
+	isWanted := slices.ContainsFunc(s.Volumes, func(v cluster.Volume) bool { return s.volumeName(v) == record })
+
+	return labels[labelVolumePath] == cluster.ApplicationPath && s.VolumeUsers[labels[labelVolumeName]] != nil && !isWanted
+}
+
+// volumeID returns NAME@NODE, because docker volume ls shows a volume on its node only. A volume that reaches all nodes
+// has no node.
 func volumeID(record swarm.Config) string {
+	if record.Spec.Labels[labelSharedDriver] != "" {
+		return record.Spec.Name
+	}
+
 	return record.Spec.Name + "@" + record.Spec.Labels[labelHostname]
 }
 
@@ -240,6 +292,10 @@ func volumeID(record swarm.Config) string {
 func (s session) removeVolume(ctx context.Context, record swarm.Config) error {
 	if err := checkRecordFormat(record); err != nil {
 		return &target.Error{Class: target.Invalid, Err: err}
+	}
+
+	if record.Spec.Labels[labelSharedDriver] != "" {
+		return s.removeSharedVolume(ctx, record)
 	}
 
 	found, err := s.api.NodeInspect(ctx, record.Spec.Labels[labelNode], client.NodeInspectOptions{})
@@ -259,9 +315,59 @@ func (s session) removeVolume(ctx context.Context, record swarm.Config) error {
 			return err // The lock volume must stay too.
 		}
 
-		if err := c.removeVolumeWhenUnused(ctx, name+lockSuffix); err != nil {
+		if err := c.removeLocks(ctx, name); err != nil {
 			return err
 		}
+	}
+
+	_, err = s.api.ConfigRemove(ctx, record.ID, client.ConfigRemoveOptions{})
+	return err
+}
+
+// removeLocks removes the lock volumes of a volume from this node.
+func (c *connection) removeLocks(ctx context.Context, volume string) error {
+	found, err := c.api.VolumeList(ctx, client.VolumeListOptions{Filters: labelFilter(labelLockOf + "=" + volume)})
+	if err != nil {
+		return err
+	}
+
+	for _, lock := range found.Items {
+		if lock.Labels[labelLockOf] != volume {
+			continue
+		}
+
+		if err := c.removeVolumeWhenUnused(ctx, lock.Name); err != nil {
+			return err
+		}
+	}
+
+	return c.removeVolumeWhenUnused(ctx, volume+lockSuffix) // An earlier release has not labelled it.
+}
+
+// removeSharedVolume removes a volume that reaches all nodes from each of them, then its record. The driver local only
+// mounts its storage, so the files stay. The record then stays too, because the next deployment would find them.
+func (s session) removeSharedVolume(ctx context.Context, record swarm.Config) error {
+	nodes, err := s.api.NodeList(ctx, client.NodeListOptions{})
+	if err != nil {
+		return err
+	}
+
+	name := record.Spec.Name
+	for _, n := range nodes.Items {
+		c, err := s.connectToNode(ctx, n)
+		if err != nil {
+			return classifiedErrorf(target.Invalid,
+				"%s, or run docker volume rm %s on each node, then docker config rm %[2]s", errorReason(err), name)
+		}
+
+		if err := c.removeVolumeWhenUnused(ctx, name); err != nil {
+			return err
+		}
+	}
+
+	if record.Spec.Labels[labelSharedDriver] == localDriver {
+		return classifiedErrorf(target.Invalid, "the driver local cannot delete the files of the volume %s; "+
+			"delete them in the shared storage, then run docker config rm %[1]s", name)
 	}
 
 	_, err = s.api.ConfigRemove(ctx, record.ID, client.ConfigRemoveOptions{})

@@ -69,7 +69,7 @@ func (d *Design) findHosts(s *weak.Subject) {
 	d.SharedHost = d.SharedHost && slices.ContainsFunc(losses, func(l weak.Loss) bool { return l.Kind == weak.Server })
 
 	for _, l := range losses {
-		if l.Kind != weak.Host {
+		if l.Kind != weak.Host || l.Volumes != nil {
 			continue
 		}
 

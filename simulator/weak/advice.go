@@ -14,6 +14,7 @@ type Advice string
 const (
 	AdviseServers     Advice = "servers"        // all machines share one server
 	AdviseHosts       Advice = "hosts"          // some machines share a host
+	AdviseStorage     Advice = "shared-storage" // a volume ties machines to one node of a cluster
 	AdviseAddress     Advice = "public-address" // users know the address of this machine
 	AdviseMembers     Advice = "members"        // the cluster is too small
 	AdvisePromotion   Advice = "promotion"      // no standby takes over on its own
@@ -31,6 +32,8 @@ func (a Advice) Words() i18n.Text {
 		return "to survive it, deploy to several SSH hosts or to a cloud; on one server, rely on backups"
 	case AdviseHosts:
 		return "put the replicas of each service on different hosts"
+	case AdviseStorage:
+		return "to spread them over nodes, give the target shared storage; a database must move to a server of its own"
 	case AdviseAddress:
 		return "it has the public address; run two, behind a floating IP address or your provider's load balancer"
 	case AdviseMembers:
@@ -63,6 +66,8 @@ func (s *Subject) adviceFor(l Loss) Advice {
 		return ""
 	case l.Kind == Server:
 		return AdviseServers
+	case l.Volumes != nil:
+		return AdviseStorage
 	case l.Kind == Host:
 		return AdviseHosts
 	case l.Loses(SinceReplication) && !l.NeedsHelp():

@@ -223,7 +223,7 @@ func (sim lossSimulator) runLoss(ctx context.Context, l Loss, accepted []string)
 
 	for _, at := range sim.faultTargets(l) {
 		f := fault.Fault(fault.Crash{Machine: at})
-		if sim.hosting[at] == inCluster {
+		if sim.hosting[at] == inCluster && l.Volumes == nil { // Other machines wait for the node of their volumes.
 			f = fault.Wipe{Machine: at}
 		} else if sim.simOptions.Heals && l.Kind == Machine { // an injected crash would hold the container down
 			f = fault.Destroy{Machine: at}

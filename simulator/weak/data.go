@@ -210,7 +210,7 @@ func (s *Subject) dataOf(l Loss) (list []Data) {
 				continue
 			}
 
-			d := Data{Service: name, Fate: Lost, Guessed: st.guessed}
+			d := Data{Service: name, Fate: Lost, Guessed: st.guessed || l.Volumes != nil} // A network disk survives.
 			switch {
 			case clusterFate != "":
 				d.Fate = clusterFate

@@ -118,6 +118,9 @@ func (s *Subject) hostLosses() (list []Loss) {
 	for _, h := range s.sharedHosts {
 		list = append(list, Loss{Kind: Host, Name: h.name, Machines: h.machines})
 	}
+	for _, n := range s.sharedNodes {
+		list = append(list, n.loss())
+	}
 
 	return list
 }

@@ -48,6 +48,8 @@ type Loss struct {
 	Services []string `json:"services"`        // the services that it affects directly
 	// Machines are the paths of the machines on a Host.
 	Machines []string `json:"machines,omitempty"`
+	// Volumes is set if the Host is the node of a cluster to which these shared volumes tie its machines.
+	Volumes []string `json:"volumes,omitempty"`
 	// Role is set if the part is a member of a cluster with a primary, or its machine.
 	Role Role `json:"role,omitempty"`
 	// Clusters are the services that have several members, and lose all of them.

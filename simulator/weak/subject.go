@@ -75,6 +75,7 @@ type Subject struct {
 	profileText    string             // the text of the profile
 	hosting        map[string]hosting // by the path of the machine
 	sharedHosts    []sharedHost
+	sharedNodes    []sharedNode
 	onOneServer    bool                 // all machines share one server with the manager
 	stores         map[string]dataStore // by the path of the replica
 	splits         [][]string           // see findSplits
@@ -119,7 +120,7 @@ func Read(files fs.FS, r *load.Result, o Options) (*Subject, error) {
 
 	var disposable []string
 	if o.Environment != "" {
-		if disposable, err = s.readEnvironment(files); err != nil {
+		if disposable, err = s.readEnvironment(files, r); err != nil {
 			return nil, i18n.Errorf("read the environment %s: %w", o.Environment, err)
 		}
 	}
@@ -139,7 +140,7 @@ func (s *Subject) Digest() [sha256.Size]byte {
 	return sha256.Sum256(fmt.Appendln(declared, s.Options, s.App.Descriptor.Name, s.App.Scripts, s.App.Traits,
 		s.OneServer, s.simOptions.Heals, s.simOptions.Targets, s.profileText, s.hosting,
 		s.stores, s.balancers, s.backupInterval, s.unconnected,
-		s.splits, s.sharedHosts, s.onOneServer))
+		s.splits, s.sharedHosts, s.sharedNodes, s.onOneServer))
 }
 
 // readText returns the text of a file, or "" if it cannot be read. roboconf check reports such a file.
@@ -201,7 +202,7 @@ func defaultTargets(files fs.FS, r *load.Result) map[string]map[string]string {
 
 // readEnvironment applies the file of the environment to s. It returns the components whose data the environment
 // declares disposable.
-func (s *Subject) readEnvironment(files fs.FS) (disposable []string, err error) {
+func (s *Subject) readEnvironment(files fs.FS, r *load.Result) (disposable []string, err error) {
 	e, err := config.ReadEnvironment(files, s.Environment)
 	if err != nil {
 		return nil, err
@@ -227,7 +228,7 @@ func (s *Subject) readEnvironment(files fs.FS) (disposable []string, err error) 
 	s.simOptions.Heals = true // readTargets corrects that
 
 	if !s.OneServer {
-		err = s.readTargets(files, e)
+		err = s.readTargets(files, r, e)
 	} else if e.Map[targetkeys.Backup] != "" {
 		s.backupInterval, err = longestGap(cmp.Or(e.Map[targetkeys.BackupSchedule], "0 0 * * *")) // daily by default
 	}
@@ -236,7 +237,7 @@ func (s *Subject) readEnvironment(files fs.FS) (disposable []string, err error) 
 }
 
 // readTargets finds where the machines of an environment run, from its targets. Only an environment of containers heals.
-func (s *Subject) readTargets(files fs.FS, e config.Environment) error {
+func (s *Subject) readTargets(files fs.FS, r *load.Result, e config.Environment) error {
 	all := map[string]string{}
 	for _, element := range slices.Sorted(maps.Keys(e.Targets)) {
 		v, err := config.ReadTarget(files, e.Targets[element], func() []*model.Instance { return s.App.Instances })
@@ -248,6 +249,7 @@ func (s *Subject) readTargets(files fs.FS, e config.Environment) error {
 
 	s.hosting = map[string]hosting{}
 	hosts := hostIndex{}
+	nodeVolumes := map[string][]string{}
 	var requests []hostRequest
 
 	for at, i := range model.Walk(s.App.Instances) {
@@ -262,6 +264,7 @@ func (s *Subject) readTargets(files fs.FS, e config.Environment) error {
 		switch {
 		case handler.IsCluster():
 			s.hosting[at] = inCluster
+			nodeVolumes[at] = volumesOfOneNode(r, i, keys)
 		case handler.IsCloud():
 			s.hosting[at] = inCloud
 		case handler.Name == "embedded":
@@ -275,6 +278,7 @@ func (s *Subject) readTargets(files fs.FS, e config.Environment) error {
 	s.onOneServer = len(s.hosting) == 0 && len(hosts) <= 1
 	hosts.place(requests)
 	s.sharedHosts = hosts.shared()
+	s.sharedNodes = findSharedNodes(nodeVolumes)
 
 	return nil
 }

@@ -36,6 +36,9 @@ func (l Loss) Title() i18n.Text {
 	case Server:
 		return "the whole server"
 	case Host:
+		if l.Volumes != nil {
+			return i18n.Textf("node of the volume %s", l.Name)
+		}
 		return i18n.Textf("host %s", l.Name)
 	case Machine:
 		title = i18n.Textf("machine %s", name)

@@ -69,6 +69,17 @@ var swarm = Handler{
 			Does:    "An option of that driver. `<volume>` stands for the name of the volume.",
 		},
 		{
+			Name:    "swarm.shared-volume.driver",
+			Example: "local",
+			Does: "A driver that gives all nodes the same files, for new volumes of plain files such as uploads. " +
+				"Without it, the users of a volume run on one node.",
+		},
+		{
+			Name:    "swarm.shared-volume.option.<NAME>",
+			Example: "VALUE",
+			Does:    "An option of that driver. `<volume>` stands for the name of the volume.",
+		},
+		{
 			Name:    "engine.constraint",
 			Type:    List,
 			Example: "node.labels.disk == ssd",
@@ -105,8 +116,15 @@ func checkSwarm(c *checker) {
 		c.requireKeys(login, diag.Say("it is needed to log in to the registry"))
 	}
 
-	if key := "swarm.volume.option.device"; c.hasValue(key) && !strings.Contains(c.value(key), "<volume>") {
-		c.addInvalid(key, diag.Say("it must contain %s to keep volumes apart", strconv.Quote("<volume>")))
+	// Without a device, each node would have a folder of its own.
+	if c.value("swarm.shared-volume.driver") == "local" {
+		c.requireKeys([]string{"swarm.shared-volume.option.device"}, diag.Say("the driver local needs it to share files"))
+	}
+
+	for _, key := range []string{"swarm.volume.option.device", "swarm.shared-volume.option.device"} {
+		if c.hasValue(key) && !strings.Contains(c.value(key), "<volume>") {
+			c.addInvalid(key, diag.Say("it must contain %s to keep volumes apart", strconv.Quote("<volume>")))
+		}
 	}
 }
 

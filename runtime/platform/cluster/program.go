@@ -152,12 +152,7 @@ func (p *provider) refusals(t *template.Template) (blockers []i18n.Text) {
 		}
 
 		own := target.For(p.Target, m.Path, m.Component)
-		mounts := volumeRefusals(m, described, named)
-		if mounts == nil {
-			mounts = p.sharingRefusals(described, named)
-		}
-
-		for _, r := range slices.Concat(mounts,
+		for _, r := range slices.Concat(volumeRefusals(m, described, named),
 			settingRefusals(path.Base(m.Path), own, described)) {
 			// a pulled image with copies of its mounts
 			if r.key == image.KeyBuild && positionOfKey(t, m.Path, r.key) == "" {

@@ -134,22 +134,3 @@ func volumeRefusals(m manager.Machine, described map[string]string, named map[st
 
 	return list
 }
-
-// sharingRefusals returns the shared and read-only mounts of a machine if the engine cannot provide them.
-func (p *provider) sharingRefusals(described map[string]string, named map[string][]namedMount) (list []refusal) {
-	if _, shares := p.engine.(platform.VolumeLabeler); shares {
-		return nil
-	}
-
-	for _, v := range image.Mounts(described) {
-		isOfOther := func(m namedMount) bool { return m.machine != named[v.Source][0].machine }
-		if slices.ContainsFunc(named[v.Source], isOfOther) || (v.Kind == image.Named && (v.ReadOnly || v.NoCopy)) {
-			list = append(list, refusal{
-				image.KeyVolumes,
-				i18n.Textf("mounts %s on several machines, or with ro or nocopy, which this cluster cannot do", v.Source),
-			})
-		}
-	}
-
-	return list
-}

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -109,4 +111,16 @@ func (u VolumeUsers) Group(volumes []string, reachesAllNodes func(name string) b
 
 	slices.Sort(group)
 	return group
+}
+
+// OneNodeWarning says what it means that users share the volume, if it only reaches one node.
+func (v Volume) OneNodeWarning(users, advice i18n.Text) i18n.Text {
+	return i18n.Textf("%s share the volume %s, so they run on one node and stop together when it fails; %s",
+		users, v.Name, advice)
+}
+
+// DatabaseAdvice says why a volume that is not plain stays on one node, and how to declare it plain.
+func (v Volume) DatabaseAdvice() i18n.Text {
+	return i18n.Textf("it may hold a database, whose locks only work on one node; if it only has plain files, "+
+		"add %s%s = %s to their recipes", image.KeyLabel, image.LabelSharedData, v.Folder)
 }

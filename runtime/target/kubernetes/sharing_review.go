@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
@@ -23,8 +22,7 @@ func (r *review) checkSharing(ctx context.Context) error {
 
 			groups[b.group.name] = append(groups[b.group.name], v)
 			if users := b.VolumeUsers[v.Name]; v.Named && len(users) > 1 {
-				r.warn("", "%s share the volume %s, so they run on one node and stop together when it fails; %s",
-					abbreviateNames(users), v.Name, b.spreadingAdvice(v))
+				r.warn("", "%s", v.OneNodeWarning(abbreviateNames(users), b.spreadingAdvice(v)))
 			}
 		}
 	}
@@ -42,8 +40,7 @@ func (r *review) checkSharing(ctx context.Context) error {
 func (b *blueprint) spreadingAdvice(v claimedVolume) i18n.Text {
 	switch {
 	case !v.Plain:
-		return i18n.Textf("it may hold a database, whose locks only work on one node; if it only has plain files, "+
-			"add %s%s = %s to their recipes", image.KeyLabel, image.LabelSharedData, v.Folder)
+		return v.DatabaseAdvice()
 	case v.stored:
 		return i18n.Textf("its claim %s stays ReadWriteOnce; to spread them, set %s, and restore a backup "+
 			"after destroy --volumes", v.claim.Name, SharedStorageClassKey)
