@@ -133,3 +133,19 @@ func TestReplicaOnlyStaysIfNothingDependsOnTheOldContainer(t *testing.T) {
 		}
 	}
 }
+
+func TestAPublishedPortOfAClusterGetsASuccessor(t *testing.T) {
+	t.Parallel()
+
+	facts := serviceFacts{isProgram: true, isMovable: true}
+	replicas := target.ReplicaSupport{Successors: true, SharedPorts: true}
+	facts.addClients(plan.NoCallers, map[string]string{model.DockerPorts: "8080:80"}, replicas, true)
+	if !facts.allowsSuccessor() {
+		t.Errorf("the replacement is %v", overlapFor(facts))
+	}
+
+	facts.storage.exclusive = []string{"/data"}
+	if got := overlapFor(facts); got != plan.OverlapNever {
+		t.Errorf("with a database, the replacement is %v", got)
+	}
+}
