@@ -349,7 +349,7 @@ func rehearsalScene(c deployment.Plan, abandon func() bool) (rehearsal.Scene, er
 	settings, err := simulatorOptions(c.Dir)
 	settings.Abandon = abandon
 	t := c.Template()
-	scene := rehearsal.Scene{New: t.App, Plan: c.Diff, NewRecipes: managerd.RecipesOf(t), Proxied: c.Proxied()}
+	scene := rehearsal.Scene{New: t.App, Plan: c.Diff, NewRecipes: managerd.RecipesOf(t), Proxied: c.Balanced()}
 	return scene.From(c.Before, settings), err
 }
 

@@ -176,6 +176,10 @@ func (s session) reviewPlacement(ctx context.Context, inv inventory, certain boo
 
 // portNotes returns a note for each port of a machine, which says whether and where the port is published.
 func (s settings) portNotes() (notes []i18n.Text) {
+	if s.isTemporaryReplica() {
+		return nil
+	}
+
 	for _, p := range s.Ports {
 		port := i18n.Textf("the port %d of %s", p.Machine, s.spec.Key.Scope)
 		switch {

@@ -78,6 +78,7 @@ func (p *planner) reviewWithCluster(ctx context.Context, c *Plan, app managerd.A
 			Template: c.deployedFiles,
 			Status:   status,
 			Replaced: c.Diff.Machines,
+			Surge:    c.Diff.Surge,
 		})
 
 		c.addRemarks(notes, blockers)

@@ -57,7 +57,8 @@ type Plan struct {
 	Before api.App // the application before the plan, or the zero value if nothing is deployed
 
 	// files is the template that the plan deploys.
-	files *template.Template
+	files       *template.Template
+	sharesPorts bool // see target.ReplicaSupport
 	// deployedFiles is files with the names under which replicas are already deployed, plus the temporary machines of
 	// the rollout.
 	deployedFiles         *template.Template
@@ -271,6 +272,7 @@ func (p *planner) makePlan(
 	c := Plan{New: app.Name == "", Before: app, files: t, name: p.Name, environment: p.Environment, selection: selected}
 	c.address = address
 	c.deployedFiles = asDeployed(t, app)
+	c.sharesPorts = p.capabilities.Replicas.SharedPorts
 	stored := p.storedSecrets(t.App)
 	granted := p.grantedSecretsWith(p.plannedSettingsDir())
 	c.Uses = slices.Concat(

@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
 )
 
 // planPorts adds to c the host ports that its new machines get, so that nothing is created or stopped for a plan that
@@ -92,6 +93,10 @@ func portsFile(t *template.Template, path string) string {
 func closedPortNotes(c Plan, source string) (notes []planline.Line) {
 	claims := heldClaims(c.Before)
 	for _, path := range c.Diff.Machines {
+		if c.keepsPortsOpen(path) {
+			continue
+		}
+
 		ports, known := c.ports.Held[path]
 		for _, claim := range claims[path] {
 			if port := claim.Port.Port(); port != 0 && !known {
@@ -105,6 +110,29 @@ func closedPortNotes(c Plan, source string) (notes []planline.Line) {
 	}
 
 	return slices.Compact(notes)
+}
+
+// keepsPortsOpen reports whether other replicas answer at the published ports of a machine while it is replaced.
+func (c Plan) keepsPortsOpen(machine string) bool {
+	requested := c.Before.Requested[machine]
+	if !c.sharesPorts || requested[model.DockerImageID] == "" || platform.ModelKeys(requested)[model.DockerPorts] == "" {
+		return false
+	}
+
+	hasOwnPorts := requested[target.PortsKey] != ""
+	return c.Diff.SurgeServes(machine) || (!hasOwnPorts && !c.hasSoleReplica(machine))
+}
+
+// Balanced returns the paths of the instances whose visitors can go to any replica, through a proxy or a cluster.
+func (c Plan) Balanced() []string {
+	paths := c.Proxied()
+	for _, st := range c.Before.Statuses {
+		if c.keepsPortsOpen(model.Parent(st.Path)) {
+			paths = append(paths, st.Path)
+		}
+	}
+
+	return paths
 }
 
 // closedPortNote returns the warning about one port of the machine at a path. For a service that may be a web service,

@@ -92,6 +92,7 @@ type Review struct {
 	Template *template.Template
 	Status   func(path string) manager.Status // the zero value for a new instance
 	Replaced []string                         // the paths of the existing machines that are created again
+	Surge    map[string]string                // maps the path of each temporary replica in Template to that of its original
 }
 
 // AgentUpgrader is a Provider that can replace the agent of a machine while its software keeps running.

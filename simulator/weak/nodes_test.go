@@ -25,9 +25,9 @@ func TestTheNodeOfASharedVolumeIsAWeakPoint(t *testing.T) {
 		{"uploads", "kubernetes.shared-storage-class = nfs", false},
 		{"data", "kubernetes.shared-storage-class = nfs", true},
 	} {
-		mount := fmt.Sprintf("volumes = %s:/%[1]s\n", c.volume)
+		mount := fmt.Sprintf("image = shop\nvolumes = %s:/%[1]s\n", c.volume)
 		s := shop(t, Options{},
-			edit{"graph/Web/recipe.properties", "", mount}, edit{"graph/Worker/recipe.properties", "", mount},
+			edit{"graph/Web/recipe.properties", "run = web\n", mount}, edit{"graph/Worker/recipe.properties", "run = work\n", mount},
 			edit{".roboconf/targets/prod.properties", "", "id = prod\nhandler = kubernetes\n" + c.keys},
 			edit{prod, "", "target = prod"})
 

@@ -95,7 +95,9 @@ func Images(t *testing.T, c Cluster, f ImageFacts) {
 	s.Edit(t, storeRecipe, "data:/data:subpath=rows", "data:/data, ./front:/front")
 	s.Edit(t, storeDockerfile, "first", "second")
 	s.askForIsolation(t)
-	s.Run(t, "outside of volumes is lost with /store", "push", "--plan")
+	if plan := s.Run(t, "", "push", "--plan"); strings.Contains(plan, "outside of volumes") {
+		t.Errorf("the store has only written to its volume, but the plan is:\n%s", plan)
+	}
 	s.planAndApply(t)
 	log := s.checkStarts(t, f.Hostname, "first", "second")
 	s.Run(t, "No drift", "drift")

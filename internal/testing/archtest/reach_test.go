@@ -604,16 +604,16 @@ var mayReach = []importRule{
 		runtime/target runtime/target/cloud/cloudtest`},
 	{"runtime/target/cloud", "it has what the handlers of clouds share", clouds},
 	{"runtime/target/cluster", "it has what the handlers of clusters share", clouds +
-		"runtime/agentd/pid1 internal/config/webrules"},
+		"runtime/agentd/pid1 internal/config/webrules model/image runtime/plugin/program"},
 	{"runtime/target/ec2", sdk, clouds + "github.com/aws/..."},
 	{"runtime/target/ssh", "it reaches hosts over SSH, and describes its keys for the editor too", `
 		runtime/target internal/proxy internal/config/targetkeys model/diag model/source golang.org/x/crypto
 		golang.org/x/sys model`},
 	{"runtime/target/kubernetes/...", "it creates objects in a cluster, and knows no manager", clouds + `
-		internal/config/webrules runtime/agentd/pid1 runtime/plugin/program
+		model/image internal/config/webrules runtime/agentd/pid1 runtime/plugin/program
 		runtime/target/cluster runtime/target/kubernetes/... k8s.io/... github.com/coder/websocket go.yaml.in/yaml/v4`},
 	{"runtime/target/kubernetes/kubetest", "it holds the handler against a cluster or a recording", clouds + `
-		internal/config/webrules runtime/agentd/pid1 runtime/plugin/program runtime/target/... internal/testing/wait k8s.io/...
+		model/image internal/config/webrules runtime/agentd/pid1 runtime/plugin/program runtime/target/... internal/testing/wait k8s.io/...
 		github.com/coder/websocket`},
 	{"runtime/target/openstack", sdk, clouds + "internal/shellword github.com/gophercloud/... go.yaml.in/yaml/v4"},
 	{"runtime/target/targettest", "it holds any handler against the contract, for tests", `

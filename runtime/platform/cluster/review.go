@@ -24,7 +24,8 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planl
 	var specs []target.Spec
 	var installing, pushed, volatile, unused, closed []string
 
-	blockers = p.refusals(q.Template)
+	permanent := withoutTemporaryReplicas(q)
+	blockers = p.refusals(permanent)
 	if blockers != nil { // the engine would only report their consequences
 		return nil, blockers
 	}
@@ -41,18 +42,24 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planl
 			continue
 		}
 
-		properties, described, err := p.plannedProperties(q.Template, m)
+		m.SurgeOf = q.Surge[m.Path]
+		properties, described, err := p.plannedProperties(permanent, m)
 		if err != nil { // the user is asked for secrets after the plan
 			return []planline.Line{planline.Notef("warning: the cluster is not checked: %s", err)}, blockers
 		}
 
 		key := target.Key{Domain: p.Domain, App: q.App, Scope: m.Path, Gen: st.Gen + 1}
+		if described[model.DockerSuccessor] != "" { // It becomes the next machine of its original.
+			key.Gen = q.Status(m.SurgeOf).Gen + 1
+		}
+
 		specs = append(specs, target.Spec{
 			Key:        key,
 			ID:         st.MachineID,
 			Origin:     p.Origin,
 			Component:  m.Component,
 			Properties: properties,
+			SurgeOf:    m.SurgeOf,
 		})
 
 		if name, _ := pushedImage(target.For(p.Target, m.Path, m.Component), described); name != "" {
@@ -63,7 +70,7 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planl
 
 		closed = append(closed, closedPorts(m.Path, properties, described)...)
 
-		if len(targetkeys.VolumesOf(properties)) == 0 {
+		if len(targetkeys.VolumesOf(properties)) == 0 && m.SurgeOf == "" {
 			volatile = append(volatile, m.Path)
 		}
 		if !runsImage(described) {
@@ -112,6 +119,19 @@ func (p *provider) plannedProperties(
 	properties, err = p.Secrets.Resolve(properties)
 
 	return properties, described, err
+}
+
+// withoutTemporaryReplicas returns the template of a review with only the machines that stay.
+func withoutTemporaryReplicas(q platform.Review) *template.Template {
+	isTemporary := func(i *model.Instance) bool { return q.Surge["/"+i.Name] != "" }
+
+	app := *q.Template.App
+	app.Instances = slices.DeleteFunc(slices.Clone(app.Instances), isTemporary)
+
+	permanent := *q.Template
+	permanent.App = &app
+
+	return &permanent
 }
 
 // imagesToPushManually returns the images of machines that "roboconf push" does not send to the registry. If the push

@@ -121,32 +121,43 @@ func (b *blueprint) ensureObject(ctx context.Context, c *kubeapi.Client, o kubea
 	return nil
 }
 
-// ensureDependents creates the Secret and the Services of a StatefulSet, if they are missing.
+// ensureOwned creates an object that a StatefulSet owns, if it is missing.
+func (b *blueprint) ensureOwned(
+	ctx context.Context, c *kubeapi.Client, set *kubeapi.StatefulSet, o kubeapi.Object,
+) error {
+	stored, err := c.Stored(ctx, o)
+	_, secret := o.(*kubeapi.Secret)
+	switch {
+	case err != nil:
+		return err
+	case stored != nil && stored.Metadata().OwnedBy(set):
+		return nil
+	case stored != nil && !belongsTo(stored, b.spec):
+		return nameTakenError(o)
+	case secret && b.spec.UserData == "" && stored != nil:
+		return nil
+	case secret && b.spec.UserData == "":
+		return i18n.Errorf(i18n.Textf("the %s with the settings of the agent is gone; replace the machine",
+			kindAndName(o)))
+	}
+
+	o.Metadata().OwnerReferences = []kubeapi.Owner{kubeapi.AsOwner(set)}
+	return c.Apply(ctx, o)
+}
+
+// ensureDependents creates the Secret and the Services of a StatefulSet, if they are missing. The Secret comes first,
+// because a kubelet that misses it pauses before it tries again.
 func (b *blueprint) ensureDependents(ctx context.Context, c *kubeapi.Client, set *kubeapi.StatefulSet) error {
+	if err := b.ensureOwned(ctx, c, set, b.secret()); err != nil {
+		return err
+	}
+
 	if err := b.takeOverKeptService(ctx, c, set); err != nil {
 		return err
 	}
 
-	for _, o := range slices.DeleteFunc(b.dependents(), isKeptService) {
-		stored, err := c.Stored(ctx, o)
-		_, secret := o.(*kubeapi.Secret)
-		switch {
-		case err != nil:
-			return err
-		case stored != nil && stored.Metadata().OwnedBy(set):
-			continue
-		case stored != nil && !belongsTo(stored, b.spec):
-			return nameTakenError(o)
-		case secret && b.spec.UserData == "" && stored != nil:
-			continue
-		case secret && b.spec.UserData == "":
-			return i18n.Errorf(i18n.Textf("the %s with the settings of the agent is gone; replace the machine",
-				kindAndName(o)))
-		}
-
-		o.Metadata().OwnerReferences = []kubeapi.Owner{kubeapi.AsOwner(set)}
-
-		if err := c.Apply(ctx, o); err != nil {
+	if service := b.service(); service != nil && !isKeptService(service) {
+		if err := b.ensureOwned(ctx, c, set, service); err != nil {
 			return err
 		}
 	}

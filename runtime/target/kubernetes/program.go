@@ -181,7 +181,7 @@ func (r *review) checkProgram(it *plannedObject) {
 	case p.Hostname != "" && (pod.Spec.HostnameOverride == "" || unknown):
 		r.block(it.subject,
 			"the key hostname needs the feature HostnameOverride of Kubernetes, and a name in lower case")
-	case p.Hostname == "" && len(it.machine.Volumes) > 0:
+	case p.Hostname == "" && it.machine.hasExclusiveVolume():
 		r.warn(it.subject, "a replaced machine gets another host name; if its program files data under that, "+
 			"set the key hostname")
 	}

@@ -161,7 +161,7 @@ func (r *review) run(ctx context.Context, machines []target.Spec, manager []kube
 			return err
 		} else {
 			r.machines = append(r.machines, b)
-			r.addObjects(s.Key.Scope, b, append([]kubeapi.Object{b.statefulSet()}, b.auxiliaryObjects()...))
+			r.addObjects(cluster.VolumeOwner(s), b, append([]kubeapi.Object{b.statefulSet()}, b.auxiliaryObjects()...))
 		}
 	}
 

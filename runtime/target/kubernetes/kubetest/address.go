@@ -13,7 +13,7 @@ func (s *sandbox) onlyService(m target.Spec) kubeapi.Service {
 	s.Helper()
 
 	all, err := kubeapi.List[kubeapi.Service](s.Context(), s.client(), kubeapi.Selector{})
-	if err != nil || len(all) != 1 || all[0].Spec.Selector[target.LabelToken] != m.Key.Token() {
+	if err != nil || len(all) != 1 || all[0].Annotations[target.LabelToken] != m.Key.Token() {
 		s.Fatalf("the Services of %s are %+v: %v", m.Key, all, err)
 	}
 
@@ -33,7 +33,7 @@ func testKeptAddress(s *sandbox) {
 		m.Properties[target.PortsKey] = ports
 		planned := m
 		planned.ID = nameOf(previous)
-		if r := s.review(planned); r.Blockers != nil || strings.Contains(fmt.Sprint(r.Notes), "Service "+nameOf(m)) {
+		if r := s.review(planned); r.Blockers != nil || strings.Contains(fmt.Sprint(r.Notes), "Service "+serviceNameOf(m)) {
 			s.Errorf("the plan is %v", r)
 		}
 		s.converge(previous, target.Gone)
@@ -67,7 +67,7 @@ func testReleasedAddress(s *sandbox) {
 	s.converge(m, target.Gone)
 	release(m.Key.Domain, true)
 	release("other", false)
-	s.assertContains(s.leftovers(), "service "+nameOf(m))
+	s.assertContains(s.leftovers(), "service "+serviceNameOf(m))
 	release(m.Key.Domain, false)
 	s.assertEqual(s.objectKinds(), "[]")
 }
@@ -76,7 +76,7 @@ func testReleasedAddress(s *sandbox) {
 func testSlowLoadBalancer(s *sandbox) {
 	m := s.spec("/vm", withPort, "kubernetes.service=LoadBalancer")
 	s.converge(m, target.Up)
-	service := "/services/" + nameOf(m)
+	service := "/services/" + serviceNameOf(m)
 	s.adminRequest("PATCH", service, `{"metadata": {"finalizers": ["service.kubernetes.io/load-balancer-cleanup"]}}`)
 	s.converge(m, target.Gone)
 
@@ -84,9 +84,9 @@ func testSlowLoadBalancer(s *sandbox) {
 		s.must(s.handler().Remove(s.Context(), m.Properties, target.Leftover{
 			Key:  m.Key,
 			Kind: "service",
-			ID:   nameOf(m),
+			ID:   serviceNameOf(m),
 		}))
-		s.assertContains(s.leftovers(), "service "+nameOf(m))
+		s.assertContains(s.leftovers(), "service "+serviceNameOf(m))
 	}
 
 	s.adminRequest("PATCH", service, `{"metadata": {"finalizers": null}}`)

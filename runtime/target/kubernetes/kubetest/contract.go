@@ -20,6 +20,9 @@ const (
 
 func nameOf(m target.Spec) string { return m.Key.Name(52) }
 
+// serviceNameOf returns the name of the Service of a machine.
+func serviceNameOf(m target.Spec) string { return m.Key.App + "-" + m.Key.Scope[1:] }
+
 // markingHandler marks the requests of Destroy in recordings, because the contract runs Destroy at the same time as
 // Create.
 type markingHandler struct{ *kubernetes.Handler }

@@ -61,8 +61,8 @@ func testDrift(s *sandbox) {
 	}
 	s.assertEqual(compare(), "[]")
 	s.adminRequest("PATCH", "/statefulsets/"+name, `{"metadata": {"labels": null, "annotations": {"rbc.app": null}}}`)
-	s.adminRequest("DELETE", "/services/"+name, "")
-	s.assertContains(compare(), "{label team sales none}", "{labels test/lamp/vm#1 none}", "{service "+name+" none}")
+	s.adminRequest("DELETE", "/services/"+serviceNameOf(m), "")
+	s.assertContains(compare(), "{label team sales none}", "{labels test/lamp/vm#1 none}", "{service "+serviceNameOf(m)+" none}")
 	s.assertEqual(s.leftovers(), "[]")
 	m.Origin.Expires = time.Time{}
 	m.UserData = ""
@@ -79,7 +79,7 @@ func testDrift(s *sandbox) {
 		s.assertEqual(compare(), "[]")
 	}
 
-	s.adminRequest("PATCH", "/services/"+name, `{"spec": {"type": "NodePort"}}`)
+	s.adminRequest("PATCH", "/services/"+serviceNameOf(m), `{"spec": {"type": "NodePort"}}`)
 	s.adminRequest("PATCH", "/statefulsets/"+name,
 		`{"spec": {"replicas": 2, "template": {"spec": {"containers": [{"name": "machine", "image": "other"}]}}}}`)
 	s.adminRequest("DELETE", "/secrets/"+name, "")

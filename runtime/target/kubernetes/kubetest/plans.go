@@ -22,7 +22,7 @@ func testPlan(s *sandbox) {
 	r := s.review(front, back)
 	s.assertEqual(r.Blockers, "[]")
 	s.assertContains(r.Notes, "StatefulSet "+nameOf(front)+", "+nameOf(back), "PersistentVolumeClaim lamp-back-data-",
-		"port-forward service/"+nameOf(front)+" 8080",
+		"port-forward service/"+serviceNameOf(front)+" 8080",
 		"not checked, for lack of permissions on the cluster: whether the storage")
 	s.assertEqual(s.review(front, back), fmt.Sprint(r))
 	s.assertEqual(s.objectKinds(), "[]")
@@ -85,15 +85,18 @@ func testPlanSecurity(s *sandbox) {
 func testPlanNames(s *sandbox) {
 	m := s.spec("/vm", withPort)
 	s.adminRequest("POST", "/services",
-		"{metadata: {name: "+nameOf(m)+"}, spec: {ports: [{port: 80, targetPort: http}]}}")
+		"{metadata: {name: "+serviceNameOf(m)+"}, spec: {ports: [{port: 80, targetPort: http}]}}")
+	s.assertEqual(s.review(m).Blockers, "[]") // Its Service gets a name with a hash instead.
 
-	words := "the Service " + nameOf(m) + " exists, but was not made for this machine"
+	s.adminRequest("POST", "/secrets", "{metadata: {name: "+nameOf(m)+"}}")
+
+	words := "the Secret " + nameOf(m) + " exists, but was not made for this machine"
 	s.assertContains(s.review(m).Blockers, words)
 
 	_, err := target.Converge(s.Context(), s.handler(), m, target.Up, s.options())
 	s.assertContains(err, words)
 	s.converge(m, target.Gone)
-	s.awaitContains("[Service]", func() any { return s.objectKinds() })
+	s.awaitContains("[Secret Service]", func() any { return s.objectKinds() })
 	s.login(admin)
 	s.assertContains(s.review(s.spec("/vm", "kubernetes.namespace=missing")).Blockers,
 		"the namespace missing does not exist")
