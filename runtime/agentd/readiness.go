@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/roboconf/workbench/internal/retry"
@@ -21,12 +22,39 @@ type readiness struct {
 	isServing bool
 	listener  net.Listener
 	closedAt  time.Time
-	// adoptUntil is set while the port is still open for the agent that has handed over the running programs.
-	adoptUntil time.Time
+	// openUntil is set while the port is open although the agent does not know yet that the programs are ready.
+	openUntil time.Time
+	isProbed  atomic.Bool // A probe has connected since the port was opened.
 }
 
-// adoptionTimeout is how long the port stays open after a handover while the programs are not yet known to be ready.
-const adoptionTimeout = 30 * time.Second
+const (
+	// adoptionTimeout is how long the port stays open after a handover while the programs are not known to be ready.
+	adoptionTimeout = 30 * time.Second
+	// probeTimeout is how long a start waits for the first probe, which comes each second.
+	probeTimeout = 3 * time.Second
+)
+
+// awaitProbe opens the port for a program that has just become ready, and waits until the cluster has noticed that. The
+// manager stops the previous version as soon as it hears of the start, so until then no replica would get requests.
+func (r *readiness) awaitProbe(ctx context.Context) error {
+	if r.stopDelay == 0 { // No Service leads to the machine.
+		return nil
+	}
+
+	r.mu.Lock()
+	r.openUntil = time.Now().Add(2 * probeTimeout)
+	r.mu.Unlock()
+
+	if err := r.set(false); err != nil {
+		return err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+
+	retry.Until(ctx, r.isProbed.Load)
+	return nil
+}
 
 // detach returns the listener without closing it, or nil if the port is closed.
 func (r *readiness) detach() net.Listener {
@@ -44,7 +72,8 @@ func (r *readiness) detach() net.Listener {
 func (r *readiness) adopt(listener net.Listener) {
 	if listener != nil {
 		r.listener = listener
-		r.adoptUntil = time.Now().Add(adoptionTimeout)
+		r.isProbed.Store(true)
+		r.openUntil = time.Now().Add(adoptionTimeout)
 	}
 }
 
@@ -54,10 +83,10 @@ func (r *readiness) set(isServing bool) error {
 	defer r.mu.Unlock()
 
 	if isServing {
-		r.adoptUntil = time.Time{}
+		r.openUntil = time.Time{}
 	}
 
-	isServing = isServing || time.Now().Before(r.adoptUntil)
+	isServing = isServing || time.Now().Before(r.openUntil)
 	r.isServing = isServing
 
 	if r.address == "" || isServing == (r.listener != nil) {
@@ -77,13 +106,14 @@ func (r *readiness) set(isServing bool) error {
 	}
 
 	r.listener = listener
-	go closeEachConnection(listener)
+	r.isProbed.Store(false)
+	go r.closeEachConnection(listener)
 
 	return nil
 }
 
 // closeEachConnection accepts and closes connections until the listener is closed.
-func closeEachConnection(listener net.Listener) {
+func (r *readiness) closeEachConnection(listener net.Listener) {
 	for {
 		conn, err := listener.Accept()
 		if err != nil {
@@ -91,6 +121,7 @@ func closeEachConnection(listener net.Listener) {
 		}
 
 		_ = conn.Close() // The probe has already succeeded.
+		r.isProbed.Store(true)
 	}
 }
 

@@ -4,6 +4,9 @@ import (
 	"errors"
 	"net"
 	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
 func TestTheReadinessPortStaysOpenThroughAHandover(t *testing.T) {
@@ -29,5 +32,27 @@ func TestTheReadinessPortStaysOpenThroughAHandover(t *testing.T) {
 
 	if _, err := listener.Accept(); !errors.Is(err, net.ErrClosed) {
 		t.Errorf("the port is not closed: %v", err)
+	}
+}
+
+func TestAStartOpensTheReadinessPortBeforeItIsReported(t *testing.T) {
+	r := readiness{address: "127.0.0.1:0", stopDelay: time.Second}
+
+	waited := make(chan error)
+	go func() { waited <- r.awaitProbe(t.Context()) }()
+	wait.True(t, "the port to be open", r.serves)
+
+	listener := r.detach()
+	defer listener.Close()
+
+	probe, err := net.Dial("tcp", listener.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer probe.Close()
+
+	wait.True(t, "the probe to be noticed", r.isProbed.Load)
+	if err := <-waited; err != nil {
+		t.Error(err)
 	}
 }

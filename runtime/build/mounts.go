@@ -167,8 +167,7 @@ func (c *component) planLayer(ctx context.Context, all []gitfiles.File) mountLay
 
 			c.notes = append(c.notes, c.copyNote(v))
 
-			// A cluster refuses a volume that several machines share.
-			if ownData && !c.LosesWrites {
+			if ownData {
 				c.addUploadVolumes(&layer, v, files)
 			}
 		}

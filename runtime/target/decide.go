@@ -339,8 +339,20 @@ func (d *decider) stepTowardGone() Decision {
 		act = ActLook
 	}
 
-	return d.actOrTimeOut(act, d.backOff(d.state.Polls), d.limits.Deleting, "the machine to be gone")
+	after := d.backOff(d.state.Polls)
+	if d.state.Seen.EndsQuickly && d.state.Seen.Phase == Deleting && d.state.Polls <= quickPolls {
+		after = d.jitter(quickPoll)
+	}
+
+	return d.actOrTimeOut(act, after, d.limits.Deleting, "the machine to be gone")
 }
+
+// An update waits for the end of the previous machine, so one with Machine.EndsQuickly is first observed quickPolls
+// times at the interval quickPoll.
+const (
+	quickPoll  = 250 * time.Millisecond
+	quickPolls = 40
+)
 
 // backOff returns the pause after n attempts. It doubles the first pause up to the longest one, and then applies
 // jitter.

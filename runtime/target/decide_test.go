@@ -395,3 +395,20 @@ func BenchmarkDecide(b *testing.B) {
 		c = target.Decide(start, c, seen(target.Creating), l, never).Course
 	}
 }
+
+func TestAMachineThatEndsQuicklyIsObservedOftenAtFirst(t *testing.T) {
+	deleting := seen(target.Deleting)
+	deleting.Machine.EndsQuickly = true
+
+	state := target.ConvergeState{Goal: target.Gone}
+	var pauses []time.Duration
+	for range 41 {
+		d := target.Decide(start, state, deleting, target.DefaultLimits(), never)
+		state = d.Course
+		pauses = append(pauses, d.After)
+	}
+
+	if pauses[39] != 250*time.Millisecond || pauses[40] != target.DefaultLimits().Longest {
+		t.Errorf("the pauses are %v", pauses)
+	}
+}

@@ -106,6 +106,8 @@ type Machine struct {
 	Waiting i18n.Text
 	// Hindered means that the machine waits for something that Handler.Advance may have to restore.
 	Hindered bool
+	// EndsQuickly means that destroying the machine usually takes a few seconds, and that it may be observed often.
+	EndsQuickly bool
 }
 
 // ActivityWords returns Waiting, or else Activity.

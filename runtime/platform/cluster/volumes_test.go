@@ -36,8 +36,8 @@ func TestAReplicaOfARuleOnlySharesWhatAPlanWouldAllow(t *testing.T) {
 
 func TestReplicasMayShareUploads(t *testing.T) {
 	uploads := properties{model.DockerMountPrefix + "/srv": "uploads:/srv"}
-	if blockers, _ := reviewReplacement(t, uploads, uploads); blockers != nil {
-		t.Errorf("got %q", blockers)
+	if blockers, e := reviewReplacement(t, uploads, uploads); e.reviewed == nil {
+		t.Errorf("the engine was not asked, because of %q", blockers)
 	}
 }
 

@@ -202,6 +202,7 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 			m = machineOf(s.Key, set, pod)
 			m.Waiting = waiting.Text
 			m.Hindered = waiting.Hindered
+			m.EndsQuickly = true
 		}
 
 		return err
@@ -212,7 +213,7 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 
 // observeWithoutStatefulSet returns the state of a machine that has no StatefulSet. Its pod may still run.
 func observeWithoutStatefulSet(ctx context.Context, c *kubeapi.Client, s target.Spec) (target.Machine, error) {
-	m := target.Machine{Key: s.Key}
+	m := target.Machine{Key: s.Key, EndsQuickly: true}
 	pod := &kubeapi.Pod{}
 	switch found, err := c.Get(ctx, kubeapi.PodName(statefulSetName(s)), pod); {
 	case err != nil:
