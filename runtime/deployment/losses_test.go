@@ -72,7 +72,7 @@ func TestLossesOfAnImage(t *testing.T) {
 			c.Diff.Machines = []string{"/vm"}
 		}
 
-		p := planner{capabilities: platform.Capabilities{Replacer: tt.where}}
+		p := planner{capabilities: platform.Capabilities{WrittenFileLister: tt.where}}
 		p.findLosses(t.Context(), &c, release.Choice{}, writtenFilesCache{})
 		if (c.losses[1] != "") != tt.loses {
 			t.Errorf("%s: the loss is %q", name, c.losses[1])
