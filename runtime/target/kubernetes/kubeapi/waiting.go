@@ -130,7 +130,8 @@ func (p *Pod) unfinishedInit() []ContainerStatus {
 // lastWarning returns the last warning event about an object. Only events show that a pod was refused or a mount
 // failed.
 func (c *Client) lastWarning(ctx context.Context, uid string) string {
-	fields := "type=Warning,reason!=FailedScheduling,involvedObject.uid=" + uid
+	// The readiness probe fails whenever a program starts, and the agent reports why.
+	fields := "type=Warning,reason!=FailedScheduling,reason!=Unhealthy,involvedObject.uid=" + uid
 	events, _ := List[Event](ctx, c, Selector{Fields: fields}) // the state is known without them
 	if len(events) == 0 {
 		return ""
