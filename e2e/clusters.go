@@ -11,11 +11,11 @@ import (
 	"strings"
 )
 
-// These are the needs of the test beds in clustertest. Kubernetes is not in [Needs], because only the long tests use
-// it.
+// These are the needs of the test beds in clustertest.
 var (
 	Swarm      = Need{"swarm", findSwarm}
 	Kubernetes = Need{"kubernetes", findKubernetes} // Find returns the folder of its programs.
+	Traefik    = Need{"traefik", findTraefik}
 )
 
 // kubernetesPrograms is the folder into which tools/install-kubernetes.sh installs the programs of Kubernetes. The
@@ -51,11 +51,21 @@ func findKubernetes() (string, error) {
 		return "", err
 	}
 
-	if _, err := os.Stat(filepath.Join(kubernetesPrograms, "traefik")); err != nil {
-		return "", errors.New("the programs of Kubernetes are not installed: run tools/install-kubernetes.sh")
+	if _, err := findTraefik(); err != nil {
+		return "", err
 	}
 
 	return kubernetesPrograms, nil
+}
+
+// findTraefik returns the path of Traefik, which is installed together with Kubernetes.
+func findTraefik() (string, error) {
+	program := filepath.Join(kubernetesPrograms, "traefik")
+	if _, err := os.Stat(program); err != nil {
+		return "", errors.New("the programs of Kubernetes are not installed: run tools/install-kubernetes.sh")
+	}
+
+	return program, nil
 }
 
 // checkBedNeeds checks what every test bed needs (root, namespaces, a Docker engine and some programs), and that the

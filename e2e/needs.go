@@ -66,7 +66,7 @@ const Mirror = "mirror"
 func Needs() []Need {
 	return []Need{
 		Docker, Podman, RabbitMQ, Puppet, Neovim, Node, Patch, Curl, Prlimit, SSH, Debian, SARIF, Cgroups, Root, Keygen,
-		Loop, Git, History, IP, Iptables, Chromium, Swarm, Compose, StandIns, Pebble, Registry,
+		Loop, Git, History, IP, Iptables, Chromium, Swarm, Kubernetes, Compose, StandIns, Pebble, Registry,
 	}
 }
 

@@ -20,8 +20,6 @@ import (
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/target/cluster"
-	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
 func TestManager(t *testing.T) {
@@ -52,26 +50,6 @@ func (s site) pods(t testing.TB, role string) (all []string) {
 		all = append(all, m.UID)
 	}
 	return all
-}
-
-// inManager runs a script in the pod of the manager.
-func (s site) inManager(t testing.TB, script string) string {
-	t.Helper()
-
-	c, err := kubeapi.Network{Dial: s.DialContext}.Connect(
-		map[string]string{kubeapi.KubeconfigKey: s.Kubeconfig(t, s.namespace, s.AdminToken())})
-	must(t, err)
-	defer c.Close()
-
-	var out strings.Builder
-	pod := s.list(t, "/pods?labelSelector=rbc.role=manager")[0].Name
-	exit, err := c.Exec(t.Context(), pod, "manager",
-		[]string{"sh", "-ec", script}, cluster.Terminal{Out: &out, Err: &out})
-	if exit != 0 || err != nil {
-		t.Fatalf("%s: exit %d, %v: %s", script, exit, err, &out)
-	}
-
-	return out.String()
 }
 
 func (s site) checkLeft(t *testing.T, wantVolumes, wantOthers int) {

@@ -76,10 +76,7 @@ const (
 // subtest that fails.
 func Run(t *testing.T, c Cluster) {
 	s := &story{Cluster: c, User: c.newUser(t, deploymenttest.Sample(t, "lamp"))}
-	for _, chapter := range []struct {
-		name string
-		test func(*testing.T)
-	}{
+	runChapters(t, []chapter{
 		{"a push ends with the page", s.testFirstPush},
 		{"the console has the states in the simulated order", s.testConsole},
 		{"status, logs, shell", s.testInspection},
@@ -98,11 +95,7 @@ func Run(t *testing.T, c Cluster) {
 		{"the node is used again", s.testRecovery},
 		{"the manager is killed", s.testManagerKill},
 		{"destroy leaves only the volume", s.testDestroy},
-	} {
-		if !t.Run(chapter.name, chapter.test) {
-			return
-		}
-	}
+	}...)
 }
 
 // testFirstPush deploys the application to the safe node, records the page's URL and the start revision in s, and

@@ -51,12 +51,12 @@ func NewUser(t testing.TB, bed *clustertest.Bed, dir string, env ...string) *Use
 	return &User{Dir: dir, bed: bed, Program: e2e.Program(t, "roboconf"), env: env}
 }
 
-// AddEnvironment runs roboconf env add. At the end of the test, it destroys whatever is still deployed to the
+// AddEnvironment runs roboconf env add, and returns its output. At the end of the test, it destroys whatever is still deployed to the
 // environment, after logging the status and the logs if the test has failed.
-func (u *User) AddEnvironment(t testing.TB, flags ...string) {
+func (u *User) AddEnvironment(t testing.TB, flags ...string) (output string) {
 	t.Helper()
 
-	u.Run(t, Environment+".properties", append([]string{"env", "add", Environment}, flags...)...)
+	output = u.Run(t, Environment+".properties", append([]string{"env", "add", Environment}, flags...)...)
 
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -67,13 +67,15 @@ func (u *User) AddEnvironment(t testing.TB, flags ...string) {
 		}
 		_, _ = u.Try("destroy", "--volumes") // The test may already have destroyed it.
 	})
+
+	return output
 }
 
 // command returns a roboconf command. It adds --at with Environment to every subcommand that takes that flag.
 func (u *User) command(ctx context.Context, args ...string) *exec.Cmd {
 	switch args[0] {
-	case "env", "image":
-	case "secret", "trust":
+	case "env", "image", "init", "cron":
+	case "secret", "trust", "maintenance":
 		args = slices.Insert(slices.Clone(args), 2, "--at", Environment)
 	default:
 		args = slices.Insert(slices.Clone(args), 1, "--at", Environment)
