@@ -36,7 +36,8 @@ const (
 	TopicPublicNetwork Topic = "public-network" // from which machines get their public addresses
 	TopicHosts         Topic = "hosts"
 	TopicPublish       Topic = "publish" // how a cluster opens the ports of machines
-	TopicDomain        Topic = "domain"  // only for clusters, which then ask the next topics; they do not ask it
+	TopicSharedStorage Topic = "shared-storage"
+	TopicDomain        Topic = "domain" // only for clusters, which then ask the next topics; they do not ask it
 	TopicIngress       Topic = "ingress"
 	TopicIssuer        Topic = "issuer"
 	TopicTLSSecret     Topic = "tls-secret"

@@ -55,6 +55,7 @@ func Topics() []Topic {
 		{target.TopicPublicNetwork, "Public network", "the network that gives machines their public addresses"},
 		{target.TopicHosts, "Hosts", "the hosts as for ssh, separated by commas: one server, or one for each machine"},
 		{target.TopicPublish, "Publish", "how a cluster opens the ports of the model to the outside"},
+		{target.TopicSharedStorage, "Shared storage", "a storage class with ReadWriteMany, for folders that services share"},
 		{TopicRegistry, "Registry", "where a cluster gets the built images, such as registry.example.org/team"},
 		{TopicLayout, "Layout", "one-server or machine-each"},
 		{TopicDomain, "Domain", "a name such as shop.example.org, for HTTPS on one server or in a cluster"},

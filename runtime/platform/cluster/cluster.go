@@ -211,11 +211,36 @@ func (p *provider) Check(ctx context.Context, c platform.Check) (i18n.Text, []ap
 	probe := func(properties map[string]string) error { return p.engine.Probe(ctx, properties) }
 	needs := []api.Requirement{c.Probe(place, probe)}
 
-	if needs[0].Problem == "" && c.Element == "" && target.HasProxy(p.Target) {
+	if needs[0].Problem != "" || c.Element != "" || !c.Named {
+		return place, needs
+	}
+
+	if target.HasProxy(p.Target) {
 		needs = append(needs, p.checkEntrance(ctx)...)
 	}
 
-	return place, needs
+	return place, append(needs, p.checkSharedStorage(ctx, c.Properties)...)
+}
+
+// sharedStorageDescriber is an Engine that can find out which storage suits shared folders.
+type sharedStorageDescriber interface {
+	DescribeSharedStorage(ctx context.Context, properties map[string]string) (i18n.Text, error)
+}
+
+// checkSharedStorage says where shared folders are stored, if the engine can tell. It finds no problem, because they
+// also work on one node.
+func (p *provider) checkSharedStorage(ctx context.Context, properties map[string]string) []api.Requirement {
+	engine, canTell := p.engine.(sharedStorageDescriber)
+	if !canTell {
+		return nil
+	}
+
+	found, err := engine.DescribeSharedStorage(ctx, properties)
+	if err != nil || found == "" { // The probe has reported a cluster that does not answer.
+		return nil
+	}
+
+	return []api.Requirement{{Name: "shared folders", Found: found}}
 }
 
 // Shell runs a command in the container of a machine, and returns its exit code.

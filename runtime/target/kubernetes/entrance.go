@@ -3,6 +3,8 @@ package kubernetes
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -72,17 +74,25 @@ func (e entrance) deployment() *kubeapi.Deployment {
 	}
 
 	Place(&pod, e.Properties)
-	pod.Affinity.PodAntiAffinity.Preferred = awayFrom(e.selector())
+
+	// The replicas that an update replaces do not count, because the new ones would otherwise end up on one node.
+	spreading := awayFrom(e.selector())
+	spreading[0].Term.MatchLabelKeys = []string{"pod-template-hash"}
+	pod.Affinity.PodAntiAffinity.Preferred = spreading
 
 	if e.Proxy.Architecture != "" {
 		pod.NodeSelector = map[string]string{labelProcessor: e.Proxy.Architecture}
 		maps.Copy(pod.NodeSelector, readOptions(target.Read(description(), e.Properties)).nodeSelector)
 	}
 
+	// A replica only reads its settings when it starts, so other settings must replace it.
+	digest := fmt.Sprintf("%.8x", sha256.Sum256([]byte(e.Proxy.Settings)))
+	meta := kubeapi.Meta{Labels: e.meta().Labels, Annotations: map[string]string{"rbc.settings": digest}}
+
 	return &kubeapi.Deployment{Meta: e.meta(), Spec: kubeapi.DeploymentSpec{
 		Replicas:             cluster.ProxyReplicas,
 		Selector:             kubeapi.LabelSelector{MatchLabels: e.selector()},
-		Template:             kubeapi.PodTemplate{Meta: kubeapi.Meta{Labels: e.meta().Labels}, Spec: pod},
+		Template:             kubeapi.PodTemplate{Meta: meta, Spec: pod},
 		MinReadySeconds:      int(endpointDelay / time.Second),
 		RevisionHistoryLimit: 1,
 	}}

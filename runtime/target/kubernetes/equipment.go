@@ -8,6 +8,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
@@ -58,6 +59,31 @@ func readEquipment(ctx context.Context, c *kubeapi.Client) (found equipment, err
 
 // lacksController is what a plan and env add say about a cluster without an ingress class.
 const lacksController i18n.Text = "the cluster has no ingress controller, which a domain needs; install one, such as Traefik"
+
+const lacksSharedStorage i18n.Text = "no storage class is known to support ReadWriteMany, so services that share a " +
+	"folder run on one node"
+
+// DescribeSharedStorage says which storage class the shared folders of a target get, or could get. It returns "" if the
+// user may not see the classes.
+func (h *Handler) DescribeSharedStorage(ctx context.Context, properties map[string]string) (text i18n.Text, err error) {
+	err = h.withClient("list the storage classes", target.Spec{Properties: properties}, func(c *kubeapi.Client) error {
+		classes, isKnown, err := SharedStorageClasses(ctx, c)
+
+		switch chosen := properties[SharedStorageClassKey]; {
+		case chosen != "":
+			text = i18n.Textf("the storage class %s", chosen)
+		case len(classes) > 0:
+			text = i18n.Textf("services that share a folder run on one node; to spread them, set %s to one of: %s",
+				SharedStorageClassKey, strings.Join(classes, ", "))
+		case isKnown:
+			text = lacksSharedStorage
+		}
+
+		return err
+	})
+
+	return text, err
+}
 
 // classNames returns the names of the ingress classes, beginning with the default one.
 func (q equipment) classNames() (names []string) {

@@ -67,11 +67,28 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 		p.Settings = append(p.Settings, target.Setting{Key: cluster.ImageKey, Value: image})
 	}
 
+	if err == nil {
+		err = proposeSharedStorage(ctx, c, answers, &p)
+	}
+
 	if err == nil && answers[target.TopicDomain] != "" {
 		err = proposeEntrance(ctx, c, answers, &p)
 	}
 
 	return p, err
+}
+
+// proposeSharedStorage adds the question for the storage class of shared folders to p, unless the cluster has none.
+func proposeSharedStorage(ctx context.Context, c *kubeapi.Client, answers target.Answers, p *target.Proposal) error {
+	classes, isKnown, err := SharedStorageClasses(ctx, c)
+
+	if len(classes) > 0 || answers[target.TopicSharedStorage] != "" {
+		p.Offer(target.TopicSharedStorage, SharedStorageClassKey, answers, classes)
+	} else if isKnown {
+		p.Lacks = append(p.Lacks, lacksSharedStorage)
+	}
+
+	return err
 }
 
 // proposeEntrance adds the questions and the settings for a domain to p.

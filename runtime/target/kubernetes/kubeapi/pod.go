@@ -57,7 +57,9 @@ type AntiAffinity struct {
 // AffinityTerm selects pods, and the label that their nodes share.
 type AffinityTerm struct {
 	LabelSelector LabelSelector `json:"labelSelector"`
-	TopologyKey   string        `json:"topologyKey"`
+	// MatchLabelKeys adds the values that the pod itself has for these labels to the selector.
+	MatchLabelKeys []string `json:"matchLabelKeys,omitempty"`
+	TopologyKey    string   `json:"topologyKey"`
 }
 
 // Container describes one container of a pod.
