@@ -57,6 +57,7 @@ func (m *Manager) buildStatus(a *app, i int32, anyUnreachable bool) Status {
 		Dying:      n.removalDeferred,
 		Job:        a.graph.Policy(n.decl.Component).Job,
 		Restarting: a.isRestarting(i),
+		HasTurn:    n.turn != nil,
 		Outdated:   n.outdatedValues,
 		Unknown:    a.isUnconfirmed(n.host),
 		Crashes:    int(n.crashes),

@@ -30,6 +30,8 @@ type Status struct {
 	Dying      bool `json:"dying,omitempty"`
 	Job        bool `json:"job,omitempty"`        // for a job, started means that its start recipe has finished
 	Restarting bool `json:"restarting,omitempty"` // its agent has not answered a Restart yet
+	// HasTurn is set from the change of an import that needs a restart until its importers have taken it back.
+	HasTurn bool `json:"-"`
 	// Requested is the state of the last request that its agent has not answered; nil for none. Only Statuses sets it.
 	Requested *lifecycle.State `json:"requested,omitempty"`
 	// Replay is when the pending request will be sent, if it is delayed because the machine has repeatedly lost its

@@ -19,7 +19,7 @@ type Activity struct {
 	Path, Component string
 	// Started is since when it is started, or zero if it is not.
 	Started time.Time
-	// IsChanging is set while it is on its way to being started, or its state is not known.
+	// IsChanging is set while it is on its way to being started or restarted, or its state is not known.
 	IsChanging bool
 }
 
@@ -30,7 +30,8 @@ func activityOf(st manager.Status) Activity {
 	}
 
 	outlook := outlookOf(st)
-	a.IsChanging = outlook == Starting || outlook == Waiting || st.Draining != nil || st.Unknown || st.Unreachable != nil
+	isOnItsWay := outlook == Starting || outlook == Waiting || st.HasTurn || st.Draining != nil
+	a.IsChanging = isOnItsWay || st.Unknown || st.Unreachable != nil
 
 	return a
 }

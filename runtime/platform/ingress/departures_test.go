@@ -9,6 +9,8 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agentd/upstream"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
 )
 
 // movingApp is a balancer in front of two programs with a database, and the router of its site.
@@ -175,5 +177,17 @@ func TestALostBackendIsTheLastResort(t *testing.T) {
 
 	if servers := router.readyServers([]Backend{lost}); len(servers) != 1 {
 		t.Errorf("alone: %v", servers)
+	}
+}
+
+func TestAReplicaThatWaitsForItsRestartIsChanging(t *testing.T) {
+	st := manager.Status{Path: "/web2/web", Component: "web", State: lifecycle.DeployedStarted, Since: time.Now()}
+	if activityOf(st).IsChanging {
+		t.Error("a started replica is changing")
+	}
+
+	st.HasTurn = true
+	if !activityOf(st).IsChanging {
+		t.Error("a replica that still has the old address of its database is not changing")
 	}
 }
