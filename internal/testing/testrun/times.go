@@ -41,6 +41,7 @@ var budgets = map[string]time.Duration{
 	"e2e/embedded":       2 * time.Minute,
 	"e2e/join":           time.Minute,
 	"e2e/kit":            2 * time.Minute,
+	"e2e/kubernetes":     5 * time.Minute,
 	"e2e/projects":       13 * time.Minute,
 	"e2e/saves":          time.Minute,
 	"e2e/swarm":          5 * time.Minute,
