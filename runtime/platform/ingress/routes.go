@@ -40,17 +40,20 @@ func ProxiedPorts(properties map[string]string) map[string]uint16 {
 	return ports
 }
 
-// HasVisitors reports whether any machine gets requests from the proxy. The template must be a result of
-// Settings.Apply.
-func HasVisitors(t *template.Template) bool {
+// allProxiedPorts returns the ProxiedPorts of all machines. The template must be a result of Settings.Apply.
+func allProxiedPorts(t *template.Template) map[string]uint16 {
+	all := map[string]uint16{}
 	for m := range platform.Machines(t.App) {
-		if properties, _ := platform.Described(t.App.Graph, m, t.Targets); len(ProxiedPorts(properties)) > 0 {
-			return true
-		}
+		properties, _ := platform.Described(t.App.Graph, m, t.Targets)
+		maps.Copy(all, ProxiedPorts(properties))
 	}
 
-	return false
+	return all
 }
+
+// HasVisitors reports whether any machine gets requests from the proxy. The template must be a result of
+// Settings.Apply.
+func HasVisitors(t *template.Template) bool { return len(allProxiedPorts(t)) > 0 }
 
 // Routes returns the rules that lead to a service.
 func (s Settings) Routes() []webrules.Rule {
@@ -216,9 +219,10 @@ func addRoutedPorts(changes map[string]map[string]string, machines []machine, ro
 	}
 }
 
-// ruleNotes returns the lines of a plan that say where routes and redirects lead.
+// ruleNotes returns the lines of a plan that say where routes and redirects lead. The template must be a result of
+// Apply.
 func (s Settings) ruleNotes(t *template.Template) (lines []planline.Line) {
-	routed, _ := s.chooseRouted(t, machinesOf(t)) // Apply has reported the error.
+	routed := allProxiedPorts(t)
 
 	for _, rule := range s.Rules {
 		// A bare path would be mistaken for the path of an instance.
@@ -231,9 +235,9 @@ func (s Settings) ruleNotes(t *template.Template) (lines []planline.Line) {
 
 		if to := rule.Redirect; to != nil {
 			line = planline.Notef("public: %s redirects to %s", address, to.Host+to.Path)
-		} else if c, found := routed[rule.Service]; found {
+		} else if port, found := routed[rule.Service]; found {
 			name, _, _ := strings.Cut(rule.Service, ":")
-			line = planline.Notef("public: %s leads to port %d of %s", address, c.port.Machine, name)
+			line = planline.Notef("public: %s leads to port %d of %s", address, port, name)
 		} else {
 			line = planline.Warningf("this release has no service for %s = %s", rule.Key, rule.Service)
 		}

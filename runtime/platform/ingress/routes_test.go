@@ -53,6 +53,10 @@ func TestRoutesLeadToServices(t *testing.T) {
 		if slices.Sort(got); strings.Join(got, "; ") != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
+
+		if notes := fmt.Sprint(s.PortNotes(applied, "host")); !strings.Contains(notes, "*/x leads to port") {
+			t.Errorf("%+v: the plan says %s", c, notes)
+		}
 	}
 }
 
