@@ -25,6 +25,8 @@ var usualMarker = marker{"*.go", `([fF]ormat|[vV]ersion) += #$`}
 
 // markers are by the beginning of the row in docs/compatibility.md.
 var markers = map[string]marker{
+	"the node of a [volume":        {"docker/swarm/*.go", `[rR]ecordFormat += "#"`},
+	"the identity of a [volume":    {"runtime/target/kubernetes/*.go", `"rbc\.volume-path"`},
 	"a deployment":                 {"runtime/*.go", `[[:space:]]format += #$`},
 	"manager: events, state":       {"runtime/manager/*.go", `journalFormat = #$`},
 	"agent: messages, state":       {"runtime/agentd/journal/*.go", `[[:space:]]version += #$`},
