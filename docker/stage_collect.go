@@ -227,6 +227,7 @@ func (s *stage) Collect(ctx context.Context, o target.CollectOptions) (target.Co
 
 	for _, m := range machines {
 		plan.flushMachine(ctx, m, o.Instances)
+		plan.addExpectedFolders(m, o.Expected)
 		plan.omitHostPaths(m)
 		if err := plan.addLayers(ctx, m); err != nil {
 			return target.Collected{}, err

@@ -70,6 +70,17 @@ func (plan *backupPlan) addFlushed(m machineContainer, s execwire.Flushed) {
 	plan.AddServer(m.key.Scope, s, isCopied)
 }
 
+// addExpectedFolders adds the folders of a container that addFlushed has found for an earlier copy.
+func (plan *backupPlan) addExpectedFolders(m machineContainer, expected []target.BackupPart) {
+	for _, p := range expected {
+		isInContainer := p.Kind == target.BackupAnonymous && p.Path == m.key.Scope && m.mountTypeOf(p.Folder) == ""
+		if isInContainer && !slices.Contains(plan.parts, p) {
+			plan.layers = append(plan.layers, layerPart{plan.addPart(p, ""), m})
+			plan.addWriter(m)
+		}
+	}
+}
+
 // mountTypeOf returns the type of the innermost mount that contains a folder, or "" if there is none. It ignores the
 // agent's volume, which is not in a backup.
 func (c machineContainer) mountTypeOf(folder string) mount.Type {

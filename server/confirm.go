@@ -106,6 +106,10 @@ func checkDrift(ctx context.Context, f deployment.Record, q api.DriftRequest) er
 // checkRemoval requires a confirmation for the removal of the application. The error that asks for the confirmation
 // lists the steps of the removal.
 func checkRemoval(ctx context.Context, view deployment.View, volumes bool) error {
+	if err := view.Current().CheckRemovable(); err != nil {
+		return err
+	}
+
 	action := i18n.Text("destroy the application")
 	if volumes {
 		action = "destroy the application and its volumes"

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/datacopy"
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
@@ -26,6 +27,8 @@ type Gateway struct {
 	Folder bool
 	// Waiting is a process that was started in advance, and becomes the first manager that is needed. It may be nil.
 	Waiting *Process
+
+	moveReceiver datacopy.Receiver // see deployment.Arrival
 
 	mu                      sync.Mutex
 	lastLocalPlan           deployment.Plan // the last plan that was made without the manager
@@ -51,6 +54,7 @@ func (g *Gateway) Connect() (c *client.Client, disconnect func() error) {
 func (g *Gateway) Serve(conn net.Conn) (err error) {
 	serveHTTP2(conn, g.newRouter())
 	g.replaceHold(nil)
+	_ = g.moveReceiver.Close(context.Background()) // A stage also ends with this process.
 
 	if g.Waiting != nil {
 		g.Waiting.Release()
@@ -118,6 +122,7 @@ func (g *Gateway) newRouter() router {
 	g.addHostRoutes(r)
 	g.addSiteRoutes(r)
 	g.addBackupRoutes(r)
+	g.addMoveRoutes(r)
 	addReply(r, api.GetStatus, g.handleStatus)
 	addForward(r, g, api.GetHistory, func(f deployment.Handle, q api.HistoryQuery, send func(api.Record) error) error {
 		return sendHistory(q, f.StoredHistory, send)

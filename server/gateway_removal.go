@@ -63,7 +63,7 @@ func (g *Gateway) handleRemoval(ctx context.Context, q api.RemovalRequest, send 
 
 	if errors.Is(err, api.ErrNoDeployment) && q.Volumes {
 		if f, planErr := g.plannedDeployment(ctx); planErr == nil {
-			err = cmp.Or(f.ForgetPorts(), err)
+			err = cmp.Or(f.ForgetPorts(), f.ForgetFinishedMove(ctx), err)
 		}
 	}
 

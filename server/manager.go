@@ -162,6 +162,7 @@ func (m managerServer) newRouter(d managedApp) router {
 	addStream(r, api.GetAttend, d.handleAttend)
 	d.addConsoleRoutes(r)
 	d.addBackupRoutes(r)
+	m.addMoveRoutes(r, d)
 	m.addMaintenanceRoutes(r, d)
 	d.addPlanRoutes(r)
 

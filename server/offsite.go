@@ -111,6 +111,10 @@ func (g *Gateway) handleDataRestore(ctx context.Context, q api.DataRestoreReques
 		return err
 	}
 
+	if err := f.CheckNotMoving(); err != nil {
+		return err
+	}
+
 	var o offsite.RestoreOptions
 	o.ID = q.ID
 	o.Partial = q.Partial

@@ -15,6 +15,10 @@ import (
 // runShell runs a program on a machine, with the request body as its input. It sends the program's output, and finally
 // its exit code.
 func runShell(ctx context.Context, f deployment.Handle, q api.ShellRequest, send func(api.ShellOutput) error) error {
+	if err := f.CheckServing(); err != nil { // A program could write data that the move has already copied.
+		return err
+	}
+
 	// mu guards send, which stdout and stderr share, and which must not be called after this function has returned.
 	var mu sync.Mutex
 	defer func() {

@@ -15,7 +15,7 @@ import (
 
 // Version is the version of the API. It is raised when clients need something that older managers lack. A manager that
 // reports no version has version 1.
-const Version = 15
+const Version = 16
 
 // Traits say who answers a request, and how.
 type Traits uint8

@@ -504,6 +504,7 @@ func (s *Running) Status() api.Status {
 	st.Faults = s.faults.List(s.Name)
 	s.Current().addAutomation(&st, app.Automation)
 	s.Current().addBackups(&st, time.Now())
+	s.Current().addMove(&st)
 	s.addWriterAlarm(&st)
 	s.addSiteHealth(&st)
 	s.addBindAdvice(app.Graph, st.Instances)

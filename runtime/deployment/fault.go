@@ -63,6 +63,10 @@ func (s *Running) Statuses() []manager.Status {
 
 // Break injects a fault.
 func (s *Running) Break(ctx context.Context, f fault.Fault) error {
+	if err := s.Current().CheckServing(); err != nil {
+		return err
+	}
+
 	switch f := f.(type) {
 	case fault.Heal:
 		return s.heal(ctx, f)
@@ -120,6 +124,9 @@ func (s *Running) sendOperation(ctx context.Context, op manager.Op) error {
 
 // Submit is like Do, but also returns the id of the operation.
 func (s *Running) Submit(ctx context.Context, op manager.Op) (id string, err error) {
+	if err := s.Current().checkMoveAllows(op); err != nil {
+		return "", err
+	}
 	if err := s.checkWriters(ctx, op); err != nil {
 		return "", err
 	}

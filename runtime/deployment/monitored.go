@@ -39,6 +39,10 @@ func (m Monitored) Releases() ([]api.Release, error) {
 // ChangeIncidents opens, updates or resolves incidents, and returns when the manager has stored that.
 func (m Monitored) ChangeIncidents(ctx context.Context, changes []automation.IncidentChange) error {
 	s := m.current()
+	if s.Current().isAway() { // The alerts would be taken for those of the place that serves.
+		return nil
+	}
+
 	return s.manager.ChangeIncidents(ctx, s.Name, changes)
 }
 
@@ -70,6 +74,10 @@ func (m Monitored) Disks(ctx context.Context) []disk.Disk {
 // SendHeartbeat requests the heartbeat URL of the environment, unless the manager hangs.
 func (m Monitored) SendHeartbeat(ctx context.Context) error {
 	s := m.current()
+
+	if s.Current().CheckServing() != nil { // A heartbeat would hide that no place serves.
+		return ErrNoHeartbeat
+	}
 
 	p, err := s.trustedPreferences()
 	if err != nil || p.All()[targetkeys.AlarmHeartbeat] == "" { // Alerts report preferences that cannot be used.

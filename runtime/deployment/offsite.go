@@ -77,6 +77,10 @@ func (h Handle) readBuiltFiles() (*template.Template, error) {
 
 // addBackups adds the age of the backups and their alerts to a status.
 func (h Handle) addBackups(st *api.Status, now time.Time) {
+	if h.isAway() { // Another place makes the backups.
+		return
+	}
+
 	backups, alerts := h.Data().Status(now)
 	st.Backup = backups
 	st.Alarms = append(slices.Clip(st.Alarms), alerts...)
@@ -86,6 +90,10 @@ func (h Handle) addBackups(st *api.Status, now time.Time) {
 func (h Handle) forgetData(app string) error {
 	// If the state cannot be saved, the generated secrets must stay, because data that need them may still exist.
 	if err := h.Data().Forget(); err != nil {
+		return err
+	}
+
+	if err := h.moveStore().Remove(); err != nil {
 		return err
 	}
 
@@ -181,6 +189,7 @@ func (s *Running) backupScheduler() offsite.Scheduler {
 		Manager:       s.manager,
 		Plans:         s.releases,
 		Present:       s.Present,
+		CheckAllowed:  s.Current().CheckServing,
 		RunCommand:    s.runBackupCommand,
 		BackUpManager: s.Backup,
 		Log:           s.log,

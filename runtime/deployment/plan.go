@@ -338,6 +338,7 @@ func (p *planner) makePlan(
 	err = cmp.Or(err, p.planSite(ctx, &c, files))
 	c.secrets = appendNew(secrets.Needed(p.provider, t, stored), p.alarmSecrets())
 	p.planServerData(ctx, &c)
+	p.blockWhileLeaving(&c)
 	p.addGeneralNotes(&c)
 	p.reviewRebuild(&c, files)
 	c.Notes = append(c.Notes, p.hostExposureNotes(ctx, &c)...)

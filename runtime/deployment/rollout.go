@@ -50,6 +50,10 @@ func (s *Running) beginRollout(ctx context.Context, c Plan, release int, orBack 
 		return 0, err
 	}
 
+	if err := s.holdArrivingAutomation(ctx); err != nil {
+		return 0, err
+	}
+
 	op.Release = release
 	op.OrBack = orBack && !c.New
 	before, _ := s.manager.App(s.Name)

@@ -25,6 +25,7 @@ func (h Handle) StoredStatus() (api.Status, error) {
 		st.Instances = h.describeInstances(app)
 		h.addAutomation(&st, app.Automation)
 		h.addBackups(&st, time.Now())
+		h.addMove(&st)
 		h.markChangedSecrets(st.Instances, app)
 		h.ReleaseStore().AddTo(&st, app)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/model/job"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/movestate"
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 	"github.com/roboconf/workbench/runtime/deployment/task"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -34,6 +35,11 @@ func (s *Running) runTask(ctx context.Context, e manager.Outside) error {
 	h := s.Current()
 	if h.Recipes != Run || s.output == nil { // No program runs, or the application was removed.
 		return nil
+	}
+
+	// The schedules are suspended during a move, but a run may have been waiting.
+	if err := h.checkMove(movestate.MayRun); err != nil {
+		return err
 	}
 
 	var offset int64

@@ -8,6 +8,10 @@ import (
 
 // SetMaintenance begins, changes or ends the maintenance of an application on one server.
 func (s *Running) SetMaintenance(ctx context.Context, q api.MaintenanceRequest) error {
+	if err := s.Current().CheckServing(); err != nil {
+		return err
+	}
+
 	return s.site.SetMaintenance(ctx, q)
 }
 

@@ -182,6 +182,9 @@ func (s *Running) planAndBegin(ctx context.Context, w release.Wanted, agree func
 		return 0, s.beginForOneOff(ctx, c)
 	}
 
+	if err == nil {
+		err = s.prepareArrival(ctx, c)
+	}
 	if err == nil && w.BringsSettings() {
 		err = s.savePushedSettings(ctx)
 	}

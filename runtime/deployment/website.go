@@ -100,6 +100,7 @@ func (p *planner) planSite(ctx context.Context, c *Plan, files release.Choice) e
 		AsDeployed:  asDeployed(c.files, c.Before),
 		Before:      c.Before,
 		Diff:        c.Diff,
+		Carried:     p.carriedNames(),
 		IsFirst:     c.New,
 		IsRollback:  files.Back,
 		AtOnce:      files.AtOnce,

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
+	"github.com/roboconf/workbench/runtime/deployment/movestate"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -24,9 +25,9 @@ const (
 )
 
 // beforeStartHook returns the hook that keeps a program from starting beside a replica of itself that writes the same
-// data. It returns nil if the machines are not containers. Every start passes through the hook, whether it comes from a
-// rollout, a command file, a rule or a schedule. The hook waits until managerReady is closed, because the operations of
-// an earlier process resume while the manager opens.
+// data. It also keeps programs stopped for a move. It returns nil if the machines are not containers. Every start
+// passes through the hook, whether it comes from a rollout, a command file, a rule or a schedule. The hook waits until
+// managerReady is closed, because the operations of an earlier process resume while the manager opens.
 func (s *Running) beforeStartHook(managerReady <-chan struct{}) func(ctx context.Context, app, path string) error {
 	if !s.Platform().ModelTarget {
 		return nil
@@ -37,6 +38,10 @@ func (s *Running) beforeStartHook(managerReady <-chan struct{}) func(ctx context
 		case <-managerReady:
 		case <-ctx.Done():
 			return ctx.Err()
+		}
+
+		if err := s.forEvent(app).Current().checkMove(movestate.MayRun); err != nil {
+			return err
 		}
 
 		refusal, err := s.forEvent(app).findSecondWriter(ctx, path)

@@ -99,6 +99,9 @@ type CollectOptions struct {
 	Pausing func(paths []string) (resumed func())
 	// Instances are the paths of the deployed instances. Their settings may contain the password of a server.
 	Instances []string
+	// Expected are the parts of an earlier copy. A stopped server cannot say where its data are, so the folders among
+	// them that are in no volume are copied again.
+	Expected []BackupPart
 }
 
 // Collected describes the data of an application that were copied into a stage.

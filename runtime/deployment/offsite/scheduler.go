@@ -60,6 +60,8 @@ type Scheduler struct {
 	Plans Locker
 	// Present returns the state of the application as far as it describes the present.
 	Present func() api.App
+	// CheckAllowed returns an error while no backup may be made here, as during a move. It may be nil.
+	CheckAllowed func() error
 	// RunCommand runs a command of the application, and waits for its result.
 	RunCommand func(ctx context.Context, name string) error
 	// BackUpManager writes a backup of the manager.
@@ -118,6 +120,12 @@ func (s Scheduler) startSchedule(ctx context.Context, storage Storage, now time.
 
 // checkReady returns an error if nothing is deployed, or while data may be moving from one machine to the next.
 func (s Scheduler) checkReady() error {
+	if s.CheckAllowed != nil {
+		if err := s.CheckAllowed(); err != nil {
+			return err
+		}
+	}
+
 	app, _ := s.Manager.App(s.Data.Application)
 	if app.Name == "" || app.All(lifecycle.NotDeployed) {
 		return i18n.Errorf("nothing is deployed, so no backup is made")

@@ -36,6 +36,9 @@ type Change struct {
 	Before api.App
 	Diff   plan.Plan
 
+	// Carried lists the names that have brought their certificates from another place, where they still point.
+	Carried []string
+
 	IsFirst    bool
 	IsRollback bool
 	AtOnce     bool
@@ -101,6 +104,7 @@ func (s Store) Review(ctx context.Context, site ingress.Site, change Change) (Re
 	}
 
 	previous, _ := ingress.Read(current.Keys) // Only valid keys are stored.
+	previous.Names = slices.Concat(previous.Names, change.Carried)
 	review.checkNewNames(ctx, previous, change.Settings)
 
 	refusals, err := site.Review(ctx, change.Settings)

@@ -70,7 +70,7 @@ func (s Server) withSession(
 	c := &session{Server: s, env: e, cloud: target.Mux{name: handler}}
 	defer c.cloud.Close()
 
-	c.spec.Key = target.ServerKey(s.App, s.Environment)
+	c.spec.Key = target.ServerKey(s.App, e.DeployedName())
 	c.access.Dir = filepath.Join(s.Keys, c.spec.Key.Domain)
 
 	c.spec.Properties, err = s.Secrets.Resolve(target.ServerMachine(handler, e.Server))
@@ -115,12 +115,12 @@ func (c *session) findServer(ctx context.Context) error {
 				"in the cloud, remove the one without your data", c.machine.ID, m.ID)
 		case m.Key == c.spec.Key:
 			c.machine = m
-		case m.Key.App == c.App && m.Origin.Environment == c.Environment:
+		case m.Key.App == c.App && m.Origin.Environment == c.env.DeployedName():
 			c.olderMachines = append(c.olderMachines, m)
 		}
 	}
 
-	o := target.Origin{Environment: c.Environment, HostKey: c.machine.Origin.HostKey}
+	o := target.Origin{Environment: c.env.DeployedName(), HostKey: c.machine.Origin.HostKey}
 	o.Began = cmp.Or(c.machine.Origin.Began, c.spec.Origin.Began, time.Now().UTC().Truncate(time.Minute))
 	// environment.Read refuses an invalid value
 	if life, err := target.Lifetime(c.env.Server[target.Expires]); err == nil {
