@@ -26,6 +26,10 @@ const (
 	ExportPrefix  = "export."
 	BindPrefix    = "bind."
 
+	KeyDeployedAs = "deployed-as"
+	KeyMoved      = "moved"
+	KeyMovingFrom = "moving-from"
+
 	KeyListen      = "manager.listen"
 	KeyURL         = "manager.url"
 	KeyCertificate = "manager.tls.certificate"

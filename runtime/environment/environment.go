@@ -45,6 +45,7 @@ type Environment struct {
 	Web        Web
 	// Alarms has the keys that say where alerts go, with their values.
 	Alarms map[string]string
+	Move   Move
 
 	targetNames map[string]string // the names of the targets, by element
 	changes     Changes
@@ -80,6 +81,7 @@ func Open(dir, name string) (Environment, error) {
 	}
 
 	if file.Wrong(config.KeyManager) || file.Misspelt(config.KeyManager) ||
+		file.Wrong(config.KeyDeployedAs) || file.Misspelt(config.KeyDeployedAs) ||
 		file.Wrong(targetkeys.OneServer) || file.Misspelt(targetkeys.OneServer) {
 		return e, properties.Err(file.Problems)
 	}
@@ -96,6 +98,7 @@ func Open(dir, name string) (Environment, error) {
 	e.mounts = file.Map[config.KeyMounts]
 	e.Programs = file.Map["manager.programs"]
 	e.Protected = isProtected(file)
+	e.Move = moveOf(file)
 	e.Alarms = config.AlarmSettings(file.Values)
 	e.Web = webOf(file.Map, e.Manager)
 	e.findingsErr = errors.Join(properties.Err(file.Problems), e.readTargets(dir, file.Map[target.Expires]))
@@ -289,7 +292,7 @@ func (e Environment) WriteForRemoteManager(dir string, change func(name string, 
 	maps.Copy(keys, e.Alarms)
 	e.Web.addTo(keys)
 	e.changes.addTo(keys)
-	return writeProperties(dir, config.Environments, e.Name, keys)
+	return writeProperties(dir, config.Environments, e.DeployedName(), keys)
 }
 
 // writeProperties writes the file of an environment or a target, with sorted keys.

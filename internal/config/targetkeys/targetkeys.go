@@ -299,6 +299,21 @@ var Environment = append([]Key{
 		Does:    "On a container engine or a cluster: whether each release has a copy of the mounted files of the project.",
 	},
 	{
+		Name:    "deployed-as",
+		Example: "ENVIRONMENT",
+		Does:    "In the file for the old place of a moved environment: its name there. `env move` writes this line.",
+	},
+	{
+		Name:    "moved",
+		Example: "2027-01-31T08:00:00Z",
+		Does:    "When the environment was last moved, which identifies that move. `env move` writes this line.",
+	},
+	{
+		Name:    "moving-from",
+		Example: "ENVIRONMENT",
+		Does:    "While a move is unfinished: the environment for the old place. `env move` writes and removes this line.",
+	},
+	{
 		Name:    "manager.programs",
 		Type:    Path,
 		Example: "FOLDER",

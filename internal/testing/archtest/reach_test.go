@@ -391,6 +391,8 @@ var mayReach = []importRule{
 	{"runtime/manager/automation", pure, values + scripts + "runtime/fsm"},
 	{"runtime/manager/codec", pure, values},
 	{"runtime/manager/rollout", pure, values + scripts + "runtime/fsm"},
+	{"runtime/deployment/datacopy", part, apiTypes + "github.com/klauspost/compress"},
+	{"runtime/deployment/movestate", part, platformTypes},
 	{"runtime/deployment/release", part, managing + platformTypes + "runtime/deployment/outputlog"},
 	{"runtime/deployment/removal", part, managing + platformTypes},
 	{"runtime/deployment/secrets", part, managing + platformTypes},
@@ -672,6 +674,7 @@ var mayReach = []importRule{
 	{"simulator/whatif", inMemory, world},
 	{"tui/...", screen, world + weakPoints + loadTests + comparing + cells + apiTypes + sourceParts + conversion + `
 		simulator/rehearsal runtime/api/client runtime/environment runtime/environment/setup internal/codec/javaprops
+		workflow/move
 		runtime/plan/... editor/... tui/... diagram/... samples course course/class github.com/fsnotify/fsnotify
 		github.com/sahilm/fuzzy
 		catalogue/... golang.org/x/image golang.org/x/text golang.org/x/sys`},
@@ -685,6 +688,7 @@ var mayReach = []importRule{
 		"workflow/...", "commands and the terminal share it, so it gets its adapters from them and shows nothing",
 		language + machines + apiTypes + workflows + "present runtime/api/client runtime/plan/... internal/secret internal/parallel",
 	},
+	{"workflow/move", "commands and the terminal share it, so it gets its places from them", apiTypes},
 	{
 		"workflow/loadrun", "commands and the terminal share it, so it gets its lab from them and shows nothing",
 		world + weakPoints + apiTypes + loadTests,

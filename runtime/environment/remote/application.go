@@ -74,6 +74,8 @@ type Options struct {
 	// acceptable.
 	Last     LastServer
 	Restores bool
+	// Moves is set for the connections of a move, which may act on an environment that is being moved.
+	Moves bool
 	// Pod is the manager's host if that is in a cluster; it is nil for SSH. StandIn starts a gateway on this host,
 	// which answers while the remote host does not exist yet; see answerWithoutPod and answerBeforeServer.
 	Pod     Pod
@@ -234,7 +236,9 @@ func (r *Application) remoteSourceDir() string {
 }
 
 // remoteName returns the relative path, ENVIRONMENT/APPLICATION, that identifies the application on the manager's host.
-func (r *Application) remoteName() string { return path.Join(r.env.Name, url.PathEscape(r.name)) }
+func (r *Application) remoteName() string {
+	return path.Join(r.env.DeployedName(), url.PathEscape(r.name))
+}
 
 // findPrograms returns the local executables to copy to a host, keyed by their names on that host. system is the output
 // of uname -sm.

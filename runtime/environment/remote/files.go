@@ -106,7 +106,7 @@ func copyModel(ctx context.Context, dir, lock string, allow Consent, e environme
 		return i18n.Errorf("copy the result of the build: %w", err)
 	}
 
-	return copyRollout(dir, e.Name, to)
+	return copyRollout(dir, e.DeployedName(), to)
 }
 
 // copyTo writes the files that the manager needs to dir, with paths rewritten for the manager's host.

@@ -30,7 +30,7 @@ func (r *Application) layoutChangeReason() i18n.Text {
 		Origin target.Origin
 	}
 	if r.survey == nil || json.Unmarshal([]byte(r.survey.lease), &lease) != nil ||
-		lease.App != r.name || lease.Origin.Environment != r.env.Name {
+		lease.App != r.name || lease.Origin.Environment != r.env.DeployedName() {
 		return ""
 	}
 

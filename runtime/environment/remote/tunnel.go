@@ -33,7 +33,7 @@ func (t *tunnel) close() error {
 // needs: this program, the files, and access to the other hosts.
 func (r *Application) Client() *client.Client {
 	caller := api.Caller{Protected: r.env.Protected, Folder: folderID(r.Dir)}
-	return &client.Client{Transport: r.guardMoves(r.send), Caller: caller}
+	return &client.Client{Transport: r.followMove(r.guardMoves(r.send)), Caller: caller}
 }
 
 // send is the client's Transport. It answers a request locally or prepares the host and forwards the request.
@@ -94,6 +94,13 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 		if err == nil {
 			return r.conn.Link(ctx, r.program, r.sudoPassword())
 		}
+
+	case *api.MoveRequest:
+		if err == nil && q.Step == api.MoveLeave { // After a reboot, an older program would not know of the move.
+			return r.conn.Link(ctx, r.program, r.sudoPassword())
+		}
+
+		r.firstPushPending = r.firstPushPending && q.Step != api.MoveErase
 
 	case *api.ApplyRequest:
 		if err == nil {
@@ -194,7 +201,7 @@ func (r *Application) openTunnel(ctx context.Context, installs bool) (err error)
 		}
 	}
 
-	conn, wait, err := r.conn.Dial(r.program, r.Serve, r.remoteSourceDir()+"@"+r.env.Name)
+	conn, wait, err := r.conn.Dial(r.program, r.Serve, r.remoteSourceDir()+"@"+r.env.DeployedName())
 	if err == nil {
 		r.tunnel = &tunnel{&client.Client{Transport: client.Over(conn)}, conn, wait}
 	}

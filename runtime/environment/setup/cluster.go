@@ -79,6 +79,10 @@ func (a Application) checkCluster(d Draft, ownAnswers target.Answers) error {
 		return a.mistake(TopicBackup, "a cluster has no folder that outlives it; write sftp://USER@HOST/DIR or s3://HOST/BUCKET")
 	}
 
+	if d.isMove { // The environment keeps its domain and its backups.
+		return a.checkRegistry(d)
+	}
+
 	return cmp.Or(a.checkRegistry(d), a.checkDomain(ownAnswers[TopicDomain]), a.checkBackup(ownAnswers[TopicBackup]))
 }
 

@@ -33,6 +33,7 @@ type Draft struct {
 	offer  *offer
 	size   modelSize
 	layout string // see layoutOf
+	isMove bool   // the environment exists, and the draft describes its new place
 }
 
 // Field is a question with its translated label and hint.
@@ -99,6 +100,7 @@ type offer struct {
 func (a Application) Propose(ctx context.Context, last Draft, answers target.Answers) Draft {
 	d := Draft{Kind: last.Kind, Reviewed: last.Reviewed, offer: last.offer, size: a.measureModel(last.Kind)}
 	d.OffersSafeguards = last.OffersSafeguards
+	d.isMove = last.isMove
 
 	ownAnswers := target.Answers{}
 	handlerAnswers := target.Answers{}
@@ -146,7 +148,9 @@ func (a Application) Propose(ctx context.Context, last Draft, answers target.Ans
 
 	var warnings []string
 	warnings, d.Err = a.checkDraft(d, ownAnswers)
-	if d.Err == nil {
+	if d.Err == nil && d.isMove {
+		d.Summary = slices.Concat(a.describeMove(d), warnings)
+	} else if d.Err == nil {
 		d.Summary = slices.Concat(
 			a.summaryLines(d), a.describeLayout(d), a.describeCluster(d), a.describeProtection(d),
 			a.describeAlerts(d), warnings,
@@ -258,7 +262,11 @@ func (a Application) ownQuestions(d Draft, ownAnswers target.Answers) []target.Q
 
 // checkDraft returns an error if a draft cannot be written, and otherwise the warnings about its files.
 func (a Application) checkDraft(d Draft, ownAnswers target.Answers) (warnings []string, err error) {
-	if err := cmp.Or(a.CheckName(d.Value(TopicName)), a.checkOffer(d), a.checkLayout(d, ownAnswers)); err != nil {
+	if err := a.CheckName(d.Value(TopicName)); err != nil && !d.isMove {
+		return nil, err
+	}
+
+	if err := cmp.Or(a.checkOffer(d), a.checkLayout(d, ownAnswers)); err != nil {
 		return nil, err
 	}
 

@@ -38,7 +38,7 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 
 	cmd.AddCommand(envAddCommand(s, h), envListCommand(s, h), envPricesCommand(s, h), envRoleCommand(s, h),
-		envRemoveCommand(s, h))
+		envMoveCommand(s, h), envRemoveCommand(s, h))
 
 	for _, sub := range cmd.Commands() {
 		sub.Flags().String("site", "", appdir.FolderUsage)

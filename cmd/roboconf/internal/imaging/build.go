@@ -170,11 +170,17 @@ func (b Build) variables() func(name string) (string, bool) {
 func (b Build) newRequest(t *template.Template) build.Request {
 	changes, _ := environment.ReadChanges(b.Dir, b.Environment) // the plan reports errors
 	source := trust.Folder(b.Dir)
+
+	name := b.Environment
+	if e, _ := environment.Open(b.Dir, name); e.Move.DeployedAs != "" { // The old place of a move has the same images.
+		name = e.Move.DeployedAs
+	}
+
 	return build.Request{
 		Template:    t,
 		Source:      source,
 		Project:     deployment.ProjectOf(source),
-		Environment: b.Environment,
+		Environment: name,
 		Shell:       b.variables(),
 		Seal:        sealValue,
 		Allow:       reach.Consent(b.Dir, b.Trust),

@@ -26,7 +26,7 @@ func checkLastServer(dir string, e environment.Environment) (remote.LastServer, 
 		return "", err
 	}
 
-	last := remote.LastServerOf(filepath.Dir(root), dir, e.Name)
+	last := remote.LastServerOf(filepath.Dir(root), dir, e.PlaceName())
 	if err := last.Check(e); err != nil || !e.OneServer() {
 		return "", err
 	}

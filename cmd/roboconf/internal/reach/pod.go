@@ -45,9 +45,9 @@ func PodOf(dir string, e environment.Environment) (*managerpod.Pod, error) {
 
 	app := remote.NameOf(dir)
 	return managerpod.Open(api, kubernetes.New(), managerpod.Options{
-		Domain:      deployment.ClusterDomain(app, e.Name),
+		Domain:      deployment.ClusterDomain(app, e.DeployedName()),
 		App:         app,
-		Environment: e.Name,
+		Environment: e.DeployedName(),
 		Target:      properties,
 		Listen:      e.Web.Listen,
 	})

@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/clipboard"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/doctor"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/envs"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/moves"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/projects"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/userconfig"
@@ -31,6 +32,7 @@ import (
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/workflow/move"
 )
 
 // Open opens the terminal on a folder, or on the welcome screen. traceFile is a trace to show, or "" for none.
@@ -123,6 +125,12 @@ func runTerminal(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Conf
 	cfg.Browse = cli.Browse
 	cfg.Preflight = func(ctx context.Context, dir string) (live.Preflight, error) { return runPreflight(ctx, h, dir) }
 	cfg.Setup = func(dir string) setup.Application { return envs.SetupOf(h, dir, cfg.Language) }
+	cfg.Moves = tui.Moves{
+		Begin: func(app setup.Application, name string, d setup.Draft) (move.Job, error) {
+			return moves.Begin(h, app, name, d)
+		},
+		Continue: func(app setup.Application, name string) (move.Job, error) { return moves.Continue(h, app, name) },
+	}
 	cfg.Settings = userStore.Settings()
 	cfg.SavePreference = userStore.Set
 	cfg.Health = func(ctx context.Context) []api.Requirement {
