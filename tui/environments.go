@@ -87,23 +87,29 @@ type destinationForm struct {
 	draft   setup.Draft
 	answers target.Answers
 	cancel  context.CancelFunc // cancels the last request to the provider
+	isMove  bool               // the form describes the new place of an existing environment
 }
 
 // openDestinationForm opens the form for a new environment of the given kind.
 func (rc *runController) openDestinationForm(k setup.Kind) {
 	f := &destinationForm{runs: rc, app: rc.cfg.Setup(rc.ws.Dir()), draft: setup.Draft{Kind: k, Reviewed: true}}
-	f.Form = overlay.NewForm(k.Title, "Add it and show the plan", "Reading the defaults...", overlay.FormActions{
+	f.answers = target.Answers{}
+	f.open("Add it and show the plan", f.writeEnvironment)
+}
+
+// open shows the form, whose button calls accept.
+func (f *destinationForm) open(button i18n.Text, accept func()) {
+	f.Form = overlay.NewForm(f.draft.Kind.Title, button, "Reading the defaults...", overlay.FormActions{
 		Retry:  f.updateDraft,
-		Accept: f.writeEnvironment,
+		Accept: accept,
 		Change: func(id, value string) {
 			setup.Answer(f.answers, target.Topic(id), value)
 			f.updateDraft()
 		},
 	})
 
-	f.answers = target.Answers{}
 	f.cancel = func() {}
-	rc.pushOverlay(f)
+	f.runs.pushOverlay(f)
 	f.updateDraft()
 }
 
@@ -128,7 +134,7 @@ func (f *destinationForm) updateDraft() {
 
 // formContent returns the draft as the content of the form. It removes escape sequences from the texts of the provider.
 func (f *destinationForm) formContent() (c overlay.FormContent) {
-	for _, field := range f.draft.Fields {
+	for _, field := range f.fields() {
 		value, detail := field.Shown()
 		row := overlay.Field{
 			ID:      string(field.Topic),
@@ -154,7 +160,7 @@ func (f *destinationForm) formContent() (c overlay.FormContent) {
 	}
 
 	// The plan for a single server is only made when the destination is opened.
-	if strings.EqualFold(f.draft.Value(setup.TopicLayout), setup.OneServer) {
+	if strings.EqualFold(f.draft.Value(setup.TopicLayout), setup.OneServer) && !f.isMove {
 		c.Button = "Add the environment"
 	}
 
@@ -174,21 +180,36 @@ func (f *destinationForm) formContent() (c overlay.FormContent) {
 // oneLine removes escape sequences from a text and joins its lines.
 func oneLine(text string) string { return strings.ReplaceAll(sanitize.Plain(text), "\n", " ") }
 
-// writeEnvironment writes the files of the environment, then shows the plan for the new destination.
-func (f *destinationForm) writeEnvironment() {
-	rc := f.runs
-	draft := f.draft
-	name := f.draft.Value(setup.TopicName)
-	command := []string{"env", "add", name, rc.ws.Dir(), "--on", draft.Kind.Name}
-	for _, field := range draft.Fields {
+// fields returns the fields that the form shows.
+func (f *destinationForm) fields() []setup.Field {
+	if f.isMove {
+		return f.draft.ForMove().Fields
+	}
+
+	return f.draft.Fields
+}
+
+// flags returns the flags with which a command gives the answers of the form, except for credentials.
+func (f *destinationForm) flags() (flags []string) {
+	for _, field := range f.fields() {
 		// The form proposes a remote manager by itself, but the command in a script does not.
 		proposed := field.Topic == setup.TopicManager && field.Value != config.LocalManager
 		chosen := f.answers[field.Topic] != "" || proposed
 		isCredential := field.Topic == target.TopicPassword || field.IsSecretURL()
 		if chosen && field.Topic != setup.TopicName && !isCredential {
-			command = append(command, field.Flag()...)
+			flags = append(flags, field.Flag()...)
 		}
 	}
+
+	return flags
+}
+
+// writeEnvironment writes the files of the environment, then shows the plan for the new destination.
+func (f *destinationForm) writeEnvironment() {
+	rc := f.runs
+	draft := f.draft
+	name := f.draft.Value(setup.TopicName)
+	command := append([]string{"env", "add", name, rc.ws.Dir(), "--on", draft.Kind.Name}, f.flags()...)
 
 	write := func(context.Context) (setup.Changes, error) { return f.app.Write(draft) }
 	rc.changeFiles(i18n.Textf("adding %s", name), write, func() {

@@ -22,7 +22,7 @@ import (
 const stagingTarget = ".roboconf/targets/staging.properties"
 
 // withCloud opens the lamp without any environment. Promote lists the lab, then the environments of the files.
-func withCloud(t *testing.T, w, h int, lang diag.Language) (*labour, *setuptest.Cloud) {
+func withCloud(t *testing.T, w, h int, lang diag.Language, adjust ...func(p *labour, dir string)) (*labour, *setuptest.Cloud) {
 	t.Helper()
 
 	dir := filepath.Join(t.TempDir(), "lamp")
@@ -31,6 +31,9 @@ func withCloud(t *testing.T, w, h int, lang diag.Language) (*labour, *setuptest.
 	p := sitInLabAt(t, dir, w, h, func(p *labour) {
 		p.language = lang
 		p.setup = func(dir string) setup.Application { return cloud.Application(dir, lang) }
+		for _, change := range adjust {
+			change(p, dir)
+		}
 	})
 
 	p.foresees = func(context.Context, string) (live.Preflight, error) {

@@ -39,6 +39,7 @@ type labour struct {
 	visits   []string
 	language diag.Language
 	setup    func(dir string) setup.Application
+	moves    tui.Moves
 	session  []byte           // the stored one
 	opened   func(*tui.Bench) // prepares each lab; it may be nil
 	// deployed is where the application is deployed when the workbench starts.
@@ -91,6 +92,7 @@ func sitInLabAt(t testing.TB, dir string, w, h int, options ...func(*labour)) *l
 			return nil
 		},
 		Setup: p.setup,
+		Moves: p.moves,
 	}, &p.m)
 
 	return p

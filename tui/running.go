@@ -147,6 +147,8 @@ func (rc *runController) handleIntent(intent pane.Intent) bool {
 		rc.editEnvironment(string(i))
 	case promote.FetchPrices:
 		rc.fetchPrices(string(i))
+	case promote.Move:
+		rc.moveEnvironment(string(i))
 	case promote.Clean:
 		rc.offerCleanup(string(i), true)
 	case promote.Remove:

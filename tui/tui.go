@@ -89,6 +89,8 @@ type Config struct {
 	// Setup returns the object that adds and removes the environments of the application in a folder. Nil disables
 	// this.
 	Setup func(dir string) setup.Application
+	// Moves moves those environments to other places. The zero value disables this.
+	Moves Moves
 	// Deployments returns where the application of a folder is deployed. It changes nothing. Nil disables this.
 	Deployments func(ctx context.Context, dir string) []Deployment
 	// DeploymentsEvery is the time between two calls of Deployments while the title bar names a deployment. Zero

@@ -21,6 +21,8 @@ type (
 	FetchPrices string
 	// Clean asks the root model to remove the volumes that the environment has kept. The name "" stands for the lab.
 	Clean string
+	// Move asks the root model to move the environment to another place, or to continue or undo its move.
+	Move string
 	// Remove asks the root model to delete the files of the environment.
 	Remove string
 )
@@ -86,6 +88,7 @@ func (p *Pane) environmentActions() []pane.Action {
 	return []pane.Action{
 		{ID: "promote.add", Key: "a", Title: addTitle, Off: off, Do: emit(pane.Act{ID: AddID}), Main: none},
 		{ID: "promote.edit", Key: "e", Title: "Edit its files", Off: other, Do: emit(Edit(name))},
+		{ID: "promote.move", Key: "m", Title: "Move to another server or a cluster", Off: other, Do: emit(Move(name))},
 		{ID: "promote.remove", Key: "D", Title: "Remove the environment", Off: deployed, Do: emit(Remove(name))},
 		{ID: "promote.clean", Key: "v", Title: "Remove its kept volumes", Off: kept, Do: emit(Clean(name))},
 		{ID: "promote.prices", Key: "p", Title: "Refresh its prices", Off: other, Do: emit(FetchPrices(name))},
