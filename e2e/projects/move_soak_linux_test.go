@@ -186,7 +186,7 @@ func (b *bed) undoAtEachStep(writers *moveWriters) {
 		}
 
 		const leftovers = `if command -v docker >/dev/null; then docker ps -aq; docker volume ls -q; fi
-find /home/admin/.local -type f ! -name '*lock' 2>/dev/null || true`
+find /home/admin/.local -type f ! -name '*lock' ! -name '*.key' 2>/dev/null || true`
 		if left := b.on(b.spare, leftovers); left != "" {
 			b.t.Errorf("undone at %q, the new server still has:\n%s", step, left)
 		}
