@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment"
 )
 
 // addMoveRoutes adds the manager's routes for moves. Tokens cannot use them, because a move also needs the gateways.
@@ -59,7 +60,9 @@ func (g *Gateway) addMoveRoutes(r router) {
 
 	addReply(r, api.GetMove, func(ctx context.Context, _ api.None) (api.MovePlace, error) {
 		f, err := g.findOrPlanDeployment(ctx)
-		if err != nil {
+		if errors.Is(err, environment.ErrNone) { // The host has the program for another application, but not our files.
+			return api.MovePlace{}, nil
+		} else if err != nil {
 			return api.MovePlace{}, err
 		}
 

@@ -262,7 +262,7 @@ func (p *places) checkRelease(ctx context.Context, f move.Facts) error {
 		return err
 	case plan.New:
 		return i18n.Errorf("%s is not deployed, so there is nothing to move; change its target file instead", p.name)
-	case plan.Same && len(plan.Values) == 0:
+	case plan.Same && len(plan.Values) == 0 && !plan.Retargeted:
 		return nil
 	case p.isSwitched():
 		return i18n.Errorf("the files of the project have changed since the move began, and a move deploys no change; " +
