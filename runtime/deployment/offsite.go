@@ -284,6 +284,7 @@ func (d dataRestore) RestoreManager(ctx context.Context, stage target.Stage, man
 		Source:          f.Source,
 		Environment:     f.Environment,
 		WithoutMachines: true,
+		WithData:        true,
 		Domain:          f.Domain,
 		Secrets:         sharedSecrets,
 		Target:          func() (platform.Kind, map[string]string, error) { return f.Machines, f.Target, nil },

@@ -29,6 +29,7 @@ type RestoreOptions struct {
 	Target          func() (platform.Kind, map[string]string, error)
 	WithoutMachines bool   // see api.RestoreRequest
 	Domain          string // the domain of a deployment without machines; "" for that of its folder
+	WithData        bool   // The data are restored too, so the platform may be another one than that of the backup.
 	Secrets         secret.Store
 	Confirm         func(Record) error // An error from Confirm cancels the restore.
 }
@@ -354,6 +355,10 @@ func (r *restoration) useCurrentTargets() error {
 
 	kind, target, err := r.options.Target()
 	r.Target = target
+	if r.options.WithData {
+		r.Machines = kind
+	}
+
 	if err == nil && kind != r.Machines {
 		err = i18n.Errorf("the machines of the backup are %s, those of %s are %s now", r.Machines, r.Environment, kind)
 	}
