@@ -46,7 +46,7 @@ func (suite Suite) runContract(top *testing.T) {
 func (s *sandbox) fixture(sources string) targettest.Fixture {
 	return targettest.Fixture{
 		New:        func(*testing.T) target.Handler { return markingHandler{s.handler()} },
-		Properties: s.properties(withPort),
+		Properties: s.properties(), // The Service of a port outlives its machine; see testReleasedAddress.
 		KeptVolume: s.properties(withVolume),
 		Options:    s.options(),
 		Sources:    sources,
@@ -118,7 +118,7 @@ func (s *sandbox) errorSetups() map[target.Class]func(*testing.T) (map[string]st
 		target.Invalid:     as(user, "engine.label.team="+strings.Repeat("a", 64)),
 		target.Unavailable: func(*testing.T) (map[string]string, func()) { return nil, s.disconnect() },
 		target.Quota: func(*testing.T) (map[string]string, func()) {
-			s.createQuota("none", "hard: {services: 0}")
+			s.createQuota("none", "hard: {secrets: 0}")
 			return nil, func() { s.adminRequest("DELETE", "/resourcequotas/none", "") }
 		},
 	}
