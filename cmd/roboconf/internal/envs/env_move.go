@@ -32,11 +32,7 @@ type moveOptions struct {
 // envMoveCommand returns the command "env move", which moves an environment to another server or a cluster.
 func envMoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var o moveOptions
-
-	var kinds []string
-	for _, k := range setup.MoveKinds() {
-		kinds = append(kinds, k.Name)
-	}
+	kinds := moveKindNames()
 
 	cmd := &cobra.Command{
 		Use:   "move NAME [DIR]",
@@ -85,6 +81,15 @@ func envMoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 
 	return cmd
+}
+
+// moveKindNames returns the values of --on.
+func moveKindNames() (names []string) {
+	for _, k := range setup.MoveKinds() {
+		names = append(names, k.Name)
+	}
+
+	return names
 }
 
 // moveCommand is one run of env move.
@@ -165,6 +170,9 @@ func otherPlaceFlag(e environment.Environment, on string, answers target.Answers
 // describeNewPlace returns the move to the place that the flags describe. It asks for the values that are missing.
 func (m moveCommand) describeNewPlace(ctx context.Context, answers target.Answers) (move.Job, error) {
 	kind, isKnown := setup.FindKind(m.on)
+	if m.on == "" {
+		return nil, i18n.Errorf("say where with --on: one of %s", strings.Join(moveKindNames(), ", "))
+	}
 	if !isKnown {
 		return nil, unknownKindError(m.app, m.on)
 	}
