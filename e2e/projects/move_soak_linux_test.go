@@ -63,7 +63,7 @@ func (b *bed) rebootServer() {
 
 	wait.True(b.t, "the stopped services", func() bool {
 		out, _ := b.try("roboconf", "status", "-e", "prod-old", "--json")
-		return strings.Contains(out, `"running": true`) && !strings.Contains(out, `"unknown": true`)
+		return strings.Contains(out, `"running":true`) && !strings.Contains(out, `"unknown":true`)
 	})
 }
 

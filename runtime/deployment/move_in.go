@@ -233,7 +233,9 @@ func (d installedData) Select(
 		return nil, nil, api.ErrLosesData.WithText("losses", i18n.Join("\n", unkept.Files...)).Errorf("%w", err)
 	}
 
-	kept = slices.DeleteFunc(slices.Clone(parts), func(p target.BackupPart) bool { return slices.Contains(unkept.Parts, p) })
+	isLeftBehind := func(p target.BackupPart) bool { return slices.Contains(unkept.Parts, p) }
+	kept = slices.DeleteFunc(slices.Clone(parts), isLeftBehind)
+
 	return kept, unkept.Files, checker.CheckInstall(ctx, kept)
 }
 

@@ -397,7 +397,8 @@ func (h Handle) openMoveStage(ctx context.Context) (target.Stage, error) {
 	opening, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, cancel)()
 
-	stage, err := handler.OpenStage(opening, target.Key{Domain: h.Domain, App: h.Name}, target.StageOptions{Exclusive: true})
+	app := target.Key{Domain: h.Domain, App: h.Name}
+	stage, err := handler.OpenStage(opening, app, target.StageOptions{Exclusive: true})
 	owned := ownedStage{Stage: stage, release: func() {
 		cancel()
 		release()

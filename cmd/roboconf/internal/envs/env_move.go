@@ -158,7 +158,9 @@ func otherPlaceFlag(e environment.Environment, on string, answers target.Answers
 	}
 
 	written := strings.Join(append(slices.Collect(maps.Values(provider)), e.Manager.URL()), "\n")
-	for _, topic := range []target.Topic{target.TopicHosts, target.TopicNamespace, target.TopicContext, target.TopicRegion} {
+	identifying := []target.Topic{target.TopicHosts, target.TopicNamespace, target.TopicContext, target.TopicRegion}
+
+	for _, topic := range identifying {
 		if !strings.Contains(written, answers[topic]) {
 			return string(topic)
 		}
