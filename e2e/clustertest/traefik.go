@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
 // Certificate is a self-signed certificate for the names below example.org, with its key, in PEM.
@@ -68,7 +69,7 @@ func (s *Swarm) StartTraefik(t testing.TB, c Certificate) {
 	mustRun(t, exec.Command("cp", e2e.Traefik.Require(t), dir))
 
 	for name, text := range map[string]string{
-		"Dockerfile":   "FROM scratch\nCOPY . /\nENTRYPOINT [\"/traefik\"]\n",
+		"Dockerfile":   "FROM " + cluster.StockImage + "\nCOPY . /\nENTRYPOINT [\"/traefik\"]\n",
 		"dynamic.yaml": "tls: {certificates: [{certFile: /tls.crt, keyFile: /tls.key}]}\n",
 		"tls.crt":      string(c.Chain),
 		"tls.key":      string(c.Key),
@@ -77,6 +78,7 @@ func (s *Swarm) StartTraefik(t testing.TB, c Certificate) {
 	}
 
 	manager := s.Nodes[0]
+	s.Docker(t, manager, "pull", cluster.StockImage)
 	s.Docker(t, manager, "build", "--tag", "traefik:bed", dir)
 	s.Docker(t, manager, "network", "create", "--driver", "overlay", TraefikNetwork)
 	t.Cleanup(func() { s.Run(t, manager, "docker service rm traefik; docker network rm "+TraefikNetwork) })

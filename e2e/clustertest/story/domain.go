@@ -186,7 +186,7 @@ func (s *site) update(t *testing.T) {
 	s.Edit(t, pagesDockerfile, fmt.Sprint("version ", s.version), fmt.Sprint("version ", s.version+1))
 	s.version++
 
-	s.underLoad(t, func() { s.Run(t, "Deployed", "deploy", "--yes") })
+	s.underLoad(t, func() { s.Run(t, "upgraded", "deploy", "--yes") })
 	s.expectVersion(t)
 }
 

@@ -133,7 +133,7 @@ func PublishedPort(t *testing.T, c Cluster, whileBroken func(*testing.T)) {
 	s := c.newSite(t)
 	s.addEnvironment(t)
 
-	output := s.Run(t, "Deployed", "deploy", "--yes")
+	output := s.Run(t, "2 of 2 started", "deploy", "--yes")
 	s.url = strings.TrimSpace(regexp.MustCompile(`http://\S+/\n$`).FindString(output))
 	wait.True(t, "the port", func() bool { return strings.HasPrefix(s.get(s.url), "200 ") })
 
