@@ -197,7 +197,7 @@ func (s *site) deployBrokenVersion(t *testing.T) {
 	s.Edit(t, pagesDockerfile, good, broken)
 	defer s.Edit(t, pagesDockerfile, broken, good)
 
-	s.underLoad(t, func() { s.Fails(t, "exited with code 1", "deploy", "--yes") })
+	s.underLoad(t, func() { s.Fails(t, "start: exit 1", "deploy", "--yes") })
 	s.expectVersion(t)
 }
 

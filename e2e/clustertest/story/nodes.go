@@ -142,7 +142,7 @@ func PublishedPort(t *testing.T, c Cluster, whileBroken func(*testing.T)) {
 		chapter{"a broken update", s.deployBrokenVersion},
 		chapter{"a dead program is not ready", func(t *testing.T) {
 			s.Edit(t, pagesDockerfile, `CMD ["httpd"`, `CMD ["false"`)
-			s.Fails(t, "exited with code 1", "deploy", "--yes", "--at-once", "--no-rollback")
+			s.Fails(t, "start: exit 1", "deploy", "--yes", "--at-once", "--no-rollback")
 			whileBroken(t)
 		}},
 	)
