@@ -3,7 +3,6 @@ package docker
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -70,26 +69,13 @@ func (h *Handler) OpenStage(ctx context.Context, app target.Key, o target.StageO
 		name = app.Name(maxNameLength) + ".backup"
 	}
 
-	for {
-		s.buildContainer, err = s.startContainer(ctx, e, name, []string{"cat"}, host)
-		if err == nil {
-			return s, nil
-		} else if errors.Is(err, errAlreadyBuilding) {
-			err = e.awaitFreeName(ctx, name, unstartedMaxAge)
-		}
-
-		if err != nil {
-			return nil, err
-		}
+	w, err := e.StartWorker(ctx, name, s.image, host)
+	if err != nil {
+		return nil, err
 	}
-}
 
-// startContainer starts a container of the stage's image that runs program.
-func (s *stage) startContainer(
-	ctx context.Context, e *Engine, name string, program []string, host container.HostConfig,
-) (*buildContainer, error) {
-	host.SecurityOpt = []string{"label=disable"} // SELinux would hide the files of the host
-	return e.openContainerWith(ctx, name, s.image, program, host)
+	s.buildContainer = w.container
+	return s, nil
 }
 
 func (s *stage) Close(ctx context.Context) error { return s.close(ctx) }

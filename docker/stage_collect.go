@@ -296,7 +296,8 @@ func (s *stage) openCopier(
 		host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeBind, Source: socket, Target: "/engine.sock"})
 	}
 
-	return s.startContainer(ctx, s.engine, "", program, host)
+	host.SecurityOpt = seesHostFiles()
+	return s.engine.openContainerWith(ctx, "", s.image, program, host)
 }
 
 // copyVolumes runs staging.CopyScript for all mounted volumes in parallel.

@@ -54,11 +54,7 @@ const labelLockOf = "rbc.lock-of"
 func (s settings) mounts() (list []mount.Mount) {
 	for _, v := range s.Volumes {
 		name := s.volumeName(v)
-		pattern := s.driverOf(v)
-		driver := mount.Driver{Name: pattern.Name, Options: map[string]string{}}
-		for option, value := range pattern.Options {
-			driver.Options[option] = strings.ReplaceAll(value, "<volume>", name)
-		}
+		driver := driverFor(s.driverOf(v), name)
 
 		list = append(list, mount.Mount{
 			Type:          mount.TypeVolume,
@@ -81,6 +77,16 @@ func (s settings) mounts() (list []mount.Mount) {
 	}
 
 	return list
+}
+
+// driverFor returns a driver with the name of a volume in its options.
+func driverFor(pattern mount.Driver, volume string) mount.Driver {
+	driver := mount.Driver{Name: pattern.Name, Options: map[string]string{}}
+	for option, value := range pattern.Options {
+		driver.Options[option] = strings.ReplaceAll(value, "<volume>", volume)
+	}
+
+	return driver
 }
 
 func (s settings) driverOf(v cluster.Volume) mount.Driver {

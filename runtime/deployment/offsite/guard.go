@@ -58,9 +58,11 @@ func (d Data) checkVolumes(ctx context.Context, handler target.BackupHandler, wa
 		return err
 	}
 
-	existing, err := handler.NamedVolumes(ctx, d.key())
-	if err != nil {
-		return err
+	var existing []target.NamedVolume
+	if slices.ContainsFunc(wanted, func(v target.NamedVolume) bool { return slices.Contains(st.Volumes, v) }) {
+		if existing, err = handler.NamedVolumes(ctx, d.key()); err != nil {
+			return err
+		}
 	}
 
 	st.Restored = false // Only a whole model can be compared with the volumes of a backup.
