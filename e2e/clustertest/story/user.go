@@ -42,6 +42,7 @@ type User struct {
 }
 
 // NewUser returns a user with its own state and configuration folders. env has additional environment variables.
+// Without a bed, the user is in the network of this host.
 func NewUser(t testing.TB, bed *clustertest.Bed, dir string, env ...string) *User {
 	t.Helper()
 	home := t.TempDir()
@@ -74,14 +75,18 @@ func (u *User) AddEnvironment(t testing.TB, flags ...string) (output string) {
 // command returns a roboconf command. It adds --at with Environment to every subcommand that takes that flag.
 func (u *User) command(ctx context.Context, args ...string) *exec.Cmd {
 	switch args[0] {
-	case "env", "image", "init", "cron":
-	case "secret", "trust", "maintenance":
+	case "env", "image", "init", "add", "cron":
+	case "secret", "trust", "maintenance", "backup":
 		args = slices.Insert(slices.Clone(args), 2, "--at", Environment)
 	default:
 		args = slices.Insert(slices.Clone(args), 1, "--at", Environment)
 	}
 
-	cmd := u.bed.Command(ctx, u.Program, args...)
+	cmd := exec.CommandContext(ctx, u.Program, args...)
+	if u.bed != nil {
+		cmd = u.bed.Command(ctx, u.Program, args...)
+	}
+
 	cmd.Dir = u.Dir
 	cmd.Env = u.env
 	cmd.WaitDelay = wait.Limit
