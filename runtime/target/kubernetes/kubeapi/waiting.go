@@ -81,7 +81,7 @@ func (c *Client) ObstacleOf(ctx context.Context, pod *Pod) Obstacle {
 // Obstacle returns why the pod does not run, as far as its status shows.
 func (p *Pod) Obstacle() Obstacle {
 	switch node := p.Spec.NodeName; {
-	case p.isNodeLost():
+	case p.isNodeLost(), p.IsStrandedOnLostNode(): // Only its eviction shows it for a pod that was not ready.
 		return Obstacle{Hindered: true, Text: i18n.Textf("waiting for the node %s, which does not answer; if it "+
 			"is off for good, an administrator "+
 			"frees its pods with: kubectl taint node %[1]s node.kubernetes.io/out-of-service=:NoExecute", node)}
