@@ -80,7 +80,7 @@ func traefikLabels(router string, e cluster.Entrance) map[string]string {
 	labels := map[string]string{
 		"traefik.enable": "true",
 		// Traefik 3.2.2 has renamed this label to traefik.swarm.network. It still reads this one, but refuses both.
-		"traefik.docker.network": e.Properties[targetkeys.TraefikNetwork],
+		"traefik.docker.network": setting(e.Properties, targetkeys.TraefikNetwork),
 
 		"traefik.http.services." + router + ".loadbalancer.server.port": fmt.Sprint(cluster.ProxyPort),
 
@@ -89,7 +89,7 @@ func traefikLabels(router string, e cluster.Entrance) map[string]string {
 		plain + ".rule":  hostRule(e.Names),
 	}
 
-	if resolver := e.Properties[targetkeys.TraefikResolver]; resolver != "" {
+	if resolver := setting(e.Properties, targetkeys.TraefikResolver); resolver != "" {
 		labels[secure+".tls.certresolver"] = resolver
 	}
 
@@ -149,7 +149,7 @@ func (s entranceSession) proxySpec(networkID string, secret *swarm.SecretReferen
 			ContainerSpec: replica,
 			Placement:     placement,
 			Networks: []swarm.NetworkAttachmentConfig{
-				{Target: networkID}, {Target: s.entrance.Properties[targetkeys.TraefikNetwork]},
+				{Target: networkID}, {Target: setting(s.entrance.Properties, targetkeys.TraefikNetwork)},
 			},
 		},
 	}

@@ -82,6 +82,11 @@ func (h *Handler) Check(properties map[string]string) []target.Finding {
 	return slices.Concat(r.Findings(), waits, unknown)
 }
 
+// setting returns the value of one key of a target, or its default.
+func setting(properties map[string]string, key string) string {
+	return target.Read(cloud.Describe(Name, 0), properties).Text(key)
+}
+
 // parseProperties parses the target properties. The returned reader contains the findings about them.
 func parseProperties(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(cloud.Describe(Name, 0), properties)

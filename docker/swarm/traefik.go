@@ -132,7 +132,7 @@ func reviewTraefik(e cluster.Entrance, t traefik, overlays, ofTraefik []string) 
 		r.Notes = append(r.Notes, i18n.Textf("warning: %s", i18n.Textf(format, args...)))
 	}
 
-	switch name := e.Properties[targetkeys.TraefikNetwork]; {
+	switch name := setting(e.Properties, targetkeys.TraefikNetwork); {
 	case t.service == "" && name == "":
 		block("%s; start it in an overlay network, and name that in %s", lacksTraefik, targetkeys.TraefikNetwork)
 	case t.service == "" && slices.Contains(overlays, name): // It may have another image, or be a plain container.
@@ -148,7 +148,7 @@ func reviewTraefik(e cluster.Entrance, t traefik, overlays, ofTraefik []string) 
 		r.Found = i18n.Textf("Traefik is the service %s, in the network %s", t.service, name)
 	}
 
-	switch resolver := e.Properties[targetkeys.TraefikResolver]; {
+	switch resolver := setting(e.Properties, targetkeys.TraefikResolver); {
 	case resolver == "":
 		warn("unless Traefik has a certificate for %s, browsers will refuse it; set %s in the target",
 			strings.Join(e.Names, ", "), targetkeys.TraefikResolver)
@@ -208,7 +208,7 @@ func (h *Handler) Certificates(ctx context.Context, e cluster.Entrance) (list []
 	}
 
 	advice := i18n.Textf("give Traefik a valid one, or set %s in the target", targetkeys.TraefikResolver)
-	isRenewed := e.Properties[targetkeys.TraefikResolver] != ""
+	isRenewed := setting(e.Properties, targetkeys.TraefikResolver) != ""
 	if isRenewed {
 		advice = "the log of Traefik says why"
 	}

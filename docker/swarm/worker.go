@@ -1,7 +1,6 @@
 package swarm
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -69,8 +68,7 @@ func (s session) workerHostConfig(
 	host := container.HostConfig{NetworkMode: "none"}
 	if spec.IsStage {
 		host.NetworkMode = "host"
-		host.Memory, _ = targetkeys.ParseMemory( // The plan has checked it.
-			cmp.Or(s.spec.Properties[targetkeys.BackupMemory], targetkeys.DefaultBackupMemory))
+		host.Memory, _ = targetkeys.ParseMemory(setting(s.spec.Properties, targetkeys.BackupMemory)) // It is checked.
 		host.Mounts = []mount.Mount{{Type: mount.TypeVolume, Target: cluster.StageFolder}}
 	}
 

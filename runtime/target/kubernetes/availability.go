@@ -30,9 +30,12 @@ const (
 	lostNodeSeconds = 15
 )
 
-// readinessProbe returns a probe that succeeds while a port is open.
+// readinessProbe returns a probe that succeeds while a port is open. A closed port refuses at once, so the long timeout
+// only keeps a busy node or a lost packet from taking a working replica out.
 func readinessProbe(port kubeapi.PortNumber) *kubeapi.Probe {
-	return &kubeapi.Probe{TCPSocket: kubeapi.ProbePort{Port: port}, PeriodSeconds: 1, FailureThreshold: 1}
+	return &kubeapi.Probe{
+		TCPSocket: kubeapi.ProbePort{Port: port}, PeriodSeconds: 1, TimeoutSeconds: 10, FailureThreshold: 1,
+	}
 }
 
 // awayFrom returns an affinity for nodes that have no pod with the given labels. The scheduler still uses such a node

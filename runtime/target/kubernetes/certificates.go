@@ -31,7 +31,7 @@ type tlsSecret struct {
 // tlsSecrets returns the Secrets of the names. Unless the target names one for all, each name has its own, as on one
 // server, so that a name that cannot get a certificate does not affect the others.
 func (e entrance) tlsSecrets() (list []tlsSecret) {
-	if name := e.Properties[targetkeys.TLSSecret]; name != "" {
+	if name := e.setting(targetkeys.TLSSecret); name != "" {
 		return []tlsSecret{{name: name, hosts: e.Names, isExpected: true}}
 	}
 
@@ -43,7 +43,7 @@ func (e entrance) tlsSecrets() (list []tlsSecret) {
 	return list
 }
 
-func (e entrance) hasIssuer() bool { return e.Properties[targetkeys.TLSIssuer] != "" }
+func (e entrance) hasIssuer() bool { return e.setting(targetkeys.TLSIssuer) != "" }
 
 // readTLSSecrets returns those of tlsSecrets that exist or are expected.
 func (e entrance) readTLSSecrets(ctx context.Context, c *kubeapi.Client) ([]tlsSecret, error) {

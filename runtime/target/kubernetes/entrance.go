@@ -47,6 +47,11 @@ func (e entrance) meta() kubeapi.Meta {
 	return kubeapi.Meta{Name: e.name(), Labels: labels}
 }
 
+// setting returns the value of a key of the target.
+func (e entrance) setting(key string) string {
+	return target.Read(description(), e.Properties).Text(key)
+}
+
 // family returns the properties that have a prefix, without that prefix.
 func (e entrance) family(prefix string) map[string]string {
 	return cluster.WithoutPrefix(e.Properties, prefix)
@@ -100,7 +105,7 @@ func (e entrance) deployment() *kubeapi.Deployment {
 
 // container returns the container of a replica. It has the image of the manager, which has bash.
 func (e entrance) container() kubeapi.Container {
-	image := cmp.Or(e.Properties["kubernetes.manager.image"], e.Properties[cluster.ImageKey], cluster.StockImage)
+	image := cmp.Or(e.setting("kubernetes.manager.image"), e.setting(cluster.ImageKey), cluster.StockImage)
 
 	return kubeapi.Container{
 		Name:                     roleProxy,
@@ -143,11 +148,11 @@ func (e entrance) service() *kubeapi.Service {
 func (e entrance) ingress(tls []kubeapi.IngressTLS) *kubeapi.Ingress {
 	in := &kubeapi.Ingress{Meta: e.meta()}
 	in.Annotations = e.family(targetkeys.IngressAnnotationPrefix)
-	in.Spec.IngressClassName = e.Properties[targetkeys.IngressClass]
+	in.Spec.IngressClassName = e.setting(targetkeys.IngressClass)
 	in.Spec.TLS = tls
 
 	// cert-manager then gets a certificate for each item of tls ("Annotated Ingress resource" in its documentation).
-	switch kind, issuer := targetkeys.ParseIssuer(e.Properties[targetkeys.TLSIssuer]); {
+	switch kind, issuer := targetkeys.ParseIssuer(e.setting(targetkeys.TLSIssuer)); {
 	case kind == targetkeys.NamespaceIssuer:
 		in.Annotations["cert-manager.io/issuer"] = issuer
 	case issuer != "":

@@ -84,7 +84,7 @@ func (r *entranceReview) run(ctx context.Context) error {
 
 // checkClass adds a finding unless an ingress controller will serve the Ingress.
 func (r *entranceReview) checkClass(found equipment) {
-	class := r.Properties[targetkeys.IngressClass]
+	class := r.setting(targetkeys.IngressClass)
 	names := strings.Join(found.classNames(), ", ")
 
 	// Some controllers, such as that of Google's clusters, have no IngressClass, and go by this annotation.
@@ -105,7 +105,7 @@ func (r *entranceReview) checkClass(found equipment) {
 
 // checkIssuer adds a finding if the issuer of the target does not exist.
 func (r *entranceReview) checkIssuer(found equipment) {
-	issuer := r.Properties[targetkeys.TLSIssuer]
+	issuer := r.setting(targetkeys.TLSIssuer)
 
 	switch {
 	case issuer == "":

@@ -69,7 +69,7 @@ func (h *Handler) DescribeSharedStorage(ctx context.Context, properties map[stri
 	err = h.withClient("list the storage classes", target.Spec{Properties: properties}, func(c *kubeapi.Client) error {
 		classes, isKnown, err := SharedStorageClasses(ctx, c)
 
-		switch chosen := properties[SharedStorageClassKey]; {
+		switch chosen := target.Read(description(), properties).Text(SharedStorageClassKey); {
 		case chosen != "":
 			text = i18n.Textf("the storage class %s", chosen)
 		case len(classes) > 0:

@@ -84,6 +84,9 @@ type options struct {
 	sharedStorageClass        string
 	pullSecrets               []string
 	nodeSelector              map[string]string
+
+	backupMemory  int64
+	backupSpaceGB int // 0 for the disk of the node
 }
 
 func readOptions(r *target.Reader) options {
@@ -93,7 +96,15 @@ func readOptions(r *target.Reader) options {
 		}
 	}
 
-	nodes, _ := targetkeys.ParseNodeSelector(r.Text(ConstraintKey)) // cloud.Read has reported it
+	nodes, _ := targetkeys.ParseNodeSelector(r.Text(ConstraintKey))            // cloud.Read has reported it
+	backupMemory, _ := targetkeys.ParseMemory(r.Text(targetkeys.BackupMemory)) // likewise
+
+	space := r.Text(targetkeys.BackupSpace)
+	backupSpaceGB, err := targetkeys.ParseVolumeSize(space)
+	if space != "" && err != nil {
+		r.Wrong(targetkeys.BackupSpace, err.Error())
+	}
+
 	return options{
 		serviceType:  r.OneOf(ServiceKey, clusterIP, nodePort, loadBalancer),
 		storageClass: r.Text(StorageClassKey),
@@ -101,6 +112,8 @@ func readOptions(r *target.Reader) options {
 		nodeSelector: nodes,
 
 		sharedStorageClass: r.Text(SharedStorageClassKey),
+		backupMemory:       backupMemory,
+		backupSpaceGB:      backupSpaceGB,
 	}
 }
 

@@ -14,7 +14,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/target"
@@ -117,18 +116,17 @@ func workerPod(app target.Spec, spec cluster.WorkerSpec) (*kubeapi.Pod, error) {
 		pod.Spec.NodeName = spec.Node
 	}
 
-	pod.Spec.Containers[0].Resources = workerResources(app, spec)
+	pod.Spec.Containers[0].Resources = workerResources(b, spec)
 	addWorkerVolumes(&pod.Spec, b, spec)
 
 	return pod, placeLikeMachines(pod, spec.Machines)
 }
 
 // workerResources returns small requests, so that a worker fits beside the machines. A quota may demand all four values.
-func workerResources(app target.Spec, spec cluster.WorkerSpec) kubeapi.Resources {
+func workerResources(b *blueprint, spec cluster.WorkerSpec) kubeapi.Resources {
 	memory := int64(256 << 20)
 	if spec.IsStage {
-		text := cmp.Or(app.Properties[targetkeys.BackupMemory], targetkeys.DefaultBackupMemory)
-		memory, _ = targetkeys.ParseMemory(text) // newBlueprint has checked it.
+		memory = b.backupMemory
 	}
 
 	return kubeapi.Resources{
@@ -155,7 +153,7 @@ func addWorkerVolumes(pod *kubeapi.PodSpec, b *blueprint, spec cluster.WorkerSpe
 	}
 
 	space := kubeapi.Volume{Name: "stage", EmptyDir: &struct{}{}}
-	if gb, err := targetkeys.ParseVolumeSize(b.spec.Properties[targetkeys.BackupSpace]); err == nil {
+	if gb := b.backupSpaceGB; gb > 0 {
 		space.EmptyDir = nil
 		space.Ephemeral.Template.Spec = kubeapi.ClaimSpec{
 			AccessModes:      []string{readWriteOnce},

@@ -4,6 +4,7 @@ package kubeapi
 type Probe struct {
 	TCPSocket        ProbePort `json:"tcpSocket,omitzero"`
 	PeriodSeconds    int       `json:"periodSeconds,omitempty"`
+	TimeoutSeconds   int       `json:"timeoutSeconds,omitempty"`
 	FailureThreshold int       `json:"failureThreshold,omitempty"`
 }
 
