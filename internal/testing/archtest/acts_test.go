@@ -84,6 +84,7 @@ var inProcess = map[string]string{
 const (
 	commandsPackage = "cmd/roboconf"
 	labPackage      = "tui/lab"
+	movePackage     = "workflow/move"
 	clientPackage   = "runtime/api/client"
 )
 
@@ -109,7 +110,7 @@ func loadProgram(t *testing.T) *program {
 	p := &program{t, exportsOf(t, "./"+commandsPackage), map[string]checked{}, map[string][]types.Object{}}
 	for _, one := range ours(t) {
 		sends := hasCommands(one.Name) || slices.Contains(one.Imports, module+"/"+clientPackage)
-		if one.Name == clientPackage || (sends && !isForTests(one)) {
+		if one.Name == clientPackage || one.Name == movePackage || (sends && !isForTests(one)) {
 			p.packages[one.Name] = p.check(one)
 		}
 	}
@@ -140,6 +141,8 @@ func loadProgram(t *testing.T) *program {
 // calledThrough has the types whose methods are only called through an interface, each with that interface.
 var calledThrough = map[string]string{
 	"cmd/roboconf/internal/flow.project":   "workflow.Project",
+	"cmd/roboconf/internal/moves.job":      movePackage + ".Job",
+	"cmd/roboconf/internal/moves.places":   movePackage + ".Places",
 	"cmd/roboconf/internal/up.eventLog":    "cmd/roboconf/internal/up.view",
 	"cmd/roboconf/internal/up.serviceView": "cmd/roboconf/internal/up.view",
 }

@@ -54,14 +54,16 @@ func (r *Application) checkNoOpenMove(e environment.Environment, request client.
 // withOwnName wraps take so that responses name the environment for the old place. Commands that are advised for it
 // would otherwise act on the new place.
 func withOwnName(e environment.Environment, request client.Request, take client.Take) client.Take {
-	switch request.Path {
-	case api.GetStatus.Path:
+	_, isRemoval := request.Parameters.(*api.RemovalRequest)
+
+	switch {
+	case request.Path == api.GetStatus.Path:
 		return withChange(take, func(st *api.Status) error {
 			st.Environment = e.Name
 			return nil
 		})
 
-	case api.PostRemoval.Path:
+	case isRemoval:
 		return withChange(take, func(part *api.RemovalPart) error {
 			if part.Removed != nil {
 				part.Removed.Environment = e.Name

@@ -124,8 +124,11 @@ func TestVolumesThatMustShareANodeShareACopier(t *testing.T) {
 
 	var fillings []filling
 	for _, id := range []target.NamedVolume{
-		{Path: "/", Name: "uploads"}, {Path: "/web", Name: "cache"}, {Path: "/db", Name: "data"},
-		{Path: "/worker", Name: "spool"}, {Path: "/old", Name: "unused"},
+		{Path: "/", Name: "uploads"},
+		{Path: "/web", Name: "cache"},
+		{Path: "/db", Name: "data"},
+		{Path: "/worker", Name: "spool"},
+		{Path: "/old", Name: "unused"},
 	} {
 		fillings = append(fillings, filling{target.BackupPart{NamedVolume: id, Folder: "/f"}, 100})
 	}
