@@ -1,4 +1,4 @@
-// Package move moves an environment from one place to another, for the command and the workbench alike.
+// Package move moves an environment from one place to another.
 //
 // A client stores nothing about a move but the files of the environment. It asks both places how far they have come,
 // derives the next step from that, and takes it. It can therefore be killed at any time, and another one continues.

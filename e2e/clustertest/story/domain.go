@@ -219,7 +219,7 @@ type chapter struct {
 func Domain(t *testing.T, c Cluster, in Ingress) {
 	s := c.newSite(t)
 	s.useDomain(t, in)
-	s.Edit(t, environmentFile, "", "route./docs = web strip-prefix\nredirect./old = /docs\n")
+	s.Edit(t, environmentFile, "", "route./shop = web strip-prefix\nredirect./old = /shop\n")
 
 	runChapters(t,
 		chapter{"the first deployment answers over HTTPS", s.testFirstDeployment},
@@ -236,8 +236,8 @@ func (s *site) testFirstDeployment(t *testing.T) {
 	}
 
 	s.expectVersion(t)
-	s.expect(t, s.url+"docs/", "200 version 1")
-	s.expect(t, s.url+"old/a", "301 "+s.url+"docs/a")
+	s.expect(t, s.url+"shop/", "200 version 1")
+	s.expect(t, s.url+"old/a", "301 "+s.url+"shop/a")
 	s.expect(t, "http://"+domainName+"/", "308 "+s.url)
 
 	s.Await(t, "the certificate", func(st api.Status) bool {

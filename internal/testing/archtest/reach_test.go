@@ -58,7 +58,9 @@ const (
 	// sockets is what a new proxy needs to take over the ports of the old one.
 	sockets = " internal/sys/takeover golang.org/x/sys "
 	clouds  = "runtime/target runtime/target/cloud internal/config/targetkeys model model/diag model/source "
-	system  = `
+	// imageModel is the description of an image, with its volumes.
+	imageModel = " model/image model/properties model/near model/syntax model/textfile model/tint "
+	system     = `
 		internal/locale internal/sys/atomicfile internal/sys/boot internal/sys/daemon internal/sys/filelock
 		internal/sys/disk internal/sys/freeport internal/sys/linuxbin internal/secretenv internal/execwire
 		internal/sys/online internal/retry internal/sys/procstat internal/sshargs internal/codec/tarfile
@@ -78,7 +80,7 @@ const (
 		internal/codec/javaprops internal/codec/jsonfile internal/testing/wait internal/notify/...
 		internal/secret internal/trust internal/proxy runtime/... samples
 		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys go.yaml.in/yaml/v4
-		golang.org/x/crypto `
+		golang.org/x/crypto github.com/klauspost/compress `
 	apiTypes = scripts + settings + `
 		model/bind internal/codec/jsoncodec runtime/lifecycle runtime/message runtime/fsm runtime/manager runtime/target
 		runtime/platform/price present runtime/api/planline runtime/api/visit runtime/api runtime/api/feed
@@ -125,7 +127,7 @@ var mayReach = []importRule{
 		editor/compose editor/text editor/workspace editor/langquery github.com/rivo/uniseg internal/sys/atomicfile
 		internal/codec/javaprops samples editor/merge model/services`},
 	{"cmd/roboconf", "cmd connects everything", world + loadTests + engine + acme + conversion + cells + `
-		docs/reference docs/start cmd/roboconf/internal/... workflow
+		docs/reference docs/start cmd/roboconf/internal/... workflow workflow/move
 		github.com/emersion/... simulator/calibrate simulator/explore simulator/rehearsal simulator/weak
 		simulator/compare/...
 		catalogue/... simulator/calibrate/history present runtime/... docker/... editor/... tui/... diagram/...
@@ -155,7 +157,7 @@ var mayReach = []importRule{
 		"package main passes in the clouds, whose SDKs make each test slow to link", world + loadTests + engine + acme + `
 		catalogue/... cmd/roboconf/internal/... course/... diagram/... docker/... docs/reference editor/... internal/...
 		workflow present runtime/... samples server/... simulator/... tui/... filippo.io/age github.com/coder/websocket k8s.io/...
-		github.com/rogpeppe/go-internal
+		github.com/rogpeppe/go-internal workflow/move
 		github.com/creack/pty github.com/emersion/... github.com/fsnotify/fsnotify github.com/rabbitmq/amqp091-go
 		github.com/sahilm/fuzzy github.com/spf13/... go.etcd.io/bbolt golang.org/x/... software.sslmate.com/... ` +
 			conversion + cells,
@@ -303,7 +305,7 @@ var mayReach = []importRule{
 		sourceParts + world + apiTypes + cells + conversion + loadTests + comparing + `
 		simulator/rehearsal simulator/weak model/external
 		catalogue/... course/... editor/... runtime/plan/... runtime/plugin/mustache samples tui/... diagram/...
-		runtime/environment runtime/environment/setup internal/codec/javaprops
+		runtime/environment runtime/environment/setup internal/codec/javaprops workflow/move
 		github.com/fsnotify/fsnotify github.com/sahilm/fuzzy golang.org/x/image`,
 	},
 	{"internal/testing/wait", leaf, ""},
@@ -605,18 +607,18 @@ var mayReach = []importRule{
 	{"runtime/target/azure/azuretest", "it is a fake that shares no code with the handler or its SDK", `
 		runtime/target runtime/target/cloud/cloudtest`},
 	{"runtime/target/cloud", "it has what the handlers of clouds share", clouds},
-	{"runtime/target/cluster", "it has what the handlers of clusters share", clouds +
-		"runtime/agentd/pid1 internal/config/webrules model/image runtime/plugin/program"},
+	{"runtime/target/cluster", "it has what the handlers of clusters share", clouds + imageModel +
+		"runtime/agentd/pid1 internal/config/webrules runtime/plugin/program"},
 	{"runtime/target/ec2", sdk, clouds + "github.com/aws/..."},
 	{"runtime/target/ssh", "it reaches hosts over SSH, and describes its keys for the editor too", `
 		runtime/target internal/proxy internal/config/targetkeys model/diag model/source golang.org/x/crypto
 		golang.org/x/sys model`},
-	{"runtime/target/kubernetes/...", "it creates objects in a cluster, and knows no manager", clouds + `
-		model/image internal/config/webrules runtime/agentd/pid1 runtime/plugin/program
+	{"runtime/target/kubernetes/...", "it creates objects in a cluster, and knows no manager", clouds + imageModel + `
+		internal/config/webrules runtime/agentd/pid1 runtime/plugin/program
 		runtime/target/cluster runtime/target/kubernetes/... k8s.io/... github.com/coder/websocket go.yaml.in/yaml/v4`},
-	{"runtime/target/kubernetes/kubetest", "it holds the handler against a cluster or a recording", clouds + `
-		model/image internal/config/webrules runtime/agentd/pid1 runtime/plugin/program runtime/target/... internal/testing/wait k8s.io/...
-		github.com/coder/websocket`},
+	{"runtime/target/kubernetes/kubetest", "it holds the handler against a cluster or a recording", clouds + imageModel + `
+		internal/config/webrules runtime/agentd/pid1 runtime/plugin/program runtime/target/... internal/testing/wait
+		k8s.io/... github.com/coder/websocket`},
 	{"runtime/target/openstack", sdk, clouds + "internal/shellword github.com/gophercloud/... go.yaml.in/yaml/v4"},
 	{"runtime/target/targettest", "it holds any handler against the contract, for tests", `
 		runtime/target internal/testing/wait`},
@@ -633,6 +635,7 @@ var mayReach = []importRule{
 		runtime/deployment runtime/deployment/brokers runtime/deployment/faults runtime/deployment/outputlog
 		runtime/deployment/updates github.com/coder/websocket runtime/target/cluster runtime/agentd/pid1
 		runtime/deployment/backup runtime/deployment/database runtime/deployment/offsite golang.org/x/crypto
+		runtime/deployment/datacopy runtime/deployment/movestate github.com/klauspost/compress
 		runtime/platform/ingress runtime/platform/requestlog runtime/agentd/upstream
 		runtime/environment/... runtime/eventloop runtime/managerd/... runtime/platform runtime/platform/reach
 		runtime/deployment/release runtime/deployment/removal runtime/deployment/secrets

@@ -1,4 +1,4 @@
-// Package moves connects the steps of a move with the servers, clusters and files of an environment.
+// Package moves takes the steps of a move at the real places of an environment.
 package moves
 
 import (
