@@ -102,7 +102,10 @@ func (s *site) drainVictim(t *testing.T) {
 }
 
 func (s *site) spreadReplicas(t *testing.T) {
-	s.underLoad(t, func() { s.Run(t, "", "scale", "web=2", "--yes") })
+	// roboconf scale would also add a load balancer, whose image takes long to build.
+	const replica = "instance of WebMachine {\n\tname: web2;\n\tinstance of Web {\n\t\tname: web;\n\t}\n}\n"
+	s.Edit(t, "roboconf/instances/main.instances", "", replica)
+	s.underLoad(t, func() { s.Run(t, "4 of 4 started", "deploy", "--yes") })
 
 	s.Await(t, "a replica on each node", func(st api.Status) bool {
 		return slices.Equal(nodesOfWeb(st), []string{s.Safe.Name, s.Victim.Name})
