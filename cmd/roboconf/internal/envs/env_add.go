@@ -48,7 +48,7 @@ func envAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"  roboconf env add prod --on ssh --hosts me@host --domain shop.example.org\n" +
 			"  roboconf env add prod --on ssh --hosts me@host --alerts WEBHOOK_URL\n" +
 			"  roboconf env add demo --on azure --region westeurope --expires 2d\n" +
-			"  roboconf env add prod --on kubernetes --namespace shop --domain shop.example.org\n" +
+			"  roboconf env add prod --on kubernetes --domain shop.example.org\n" +
 			"  roboconf env add office --on ssh --hosts web1,web2,admin@db",
 		Args: cli.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {

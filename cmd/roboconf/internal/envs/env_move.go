@@ -47,7 +47,7 @@ func envMoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"interrupted, run the command again to continue, or add --undo to go back. The two places never accept " +
 			"writes at the same time. See docs/reference/moving.md.",
 		Example: "  roboconf env move prod --on ssh --hosts me@bigger.example.org\n" +
-			"  roboconf env move prod --on kubernetes --namespace shop --registry registry.example.org/shop\n" +
+			"  roboconf env move prod --on kubernetes --registry registry.example.org/shop\n" +
 			"  roboconf env move prod\n" +
 			"  roboconf env move prod --undo",
 		Args:              cli.RangeArgs(1, 2),
