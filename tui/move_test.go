@@ -96,7 +96,7 @@ func TestOneKeyMovesAnEnvironment(t *testing.T) {
 	p, m := beginMove(t)
 
 	p.Type("prod\n")
-	p.See("Done: moving prod", "shop.example.org  A  203.0.113.7")
+	p.See("Done: moving prod", "shop.example.org A 203.0.113.7")
 
 	if !m.isFinished {
 		t.Error("the move has not finished")
