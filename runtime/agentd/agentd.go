@@ -334,19 +334,20 @@ func (h *effectHandler) newSupervisor() plugin.Supervisor {
 	}
 
 	return service.New(service.Options{
-		Dir:        c.Dir,
-		Boot:       c.BootID,
-		Address:    c.Address,
-		Mark:       procmark.Machine(cmp.Or(c.Machine, c.Dir)),
-		SharedHost: c.SharedHost,
-		Post:       h.loop.Post,
-		Programs:   c.Programs,
-		Environ:    c.Environ,
-		Peers:      c.Peers,
-		Held:       c.Held,
-		Console:    c.Console,
-		Detached:   c.Handover.takeServices(),
-		Online:     func() bool { return h.online.Load() && !h.blocked.Load() && !h.outboxFull.Load() },
+		Dir:         c.Dir,
+		Boot:        c.BootID,
+		Address:     c.Address,
+		Mark:        procmark.Machine(cmp.Or(c.Machine, c.Dir)),
+		SharedHost:  c.SharedHost,
+		Post:        h.loop.Post,
+		BeforeReady: h.announceImage,
+		Programs:    c.Programs,
+		Environ:     c.Environ,
+		Peers:       c.Peers,
+		Held:        c.Held,
+		Console:     c.Console,
+		Detached:    c.Handover.takeServices(),
+		Online:      func() bool { return h.online.Load() && !h.blocked.Load() && !h.outboxFull.Load() },
 	})
 }
 

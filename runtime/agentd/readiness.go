@@ -143,6 +143,13 @@ func (r *readiness) awaitWithdrawal(ctx context.Context) {
 	}
 }
 
+// announceImage shows the cluster that the program of an image is ready. That is the only program of its machine.
+func (h *effectHandler) announceImage(ctx context.Context) {
+	if err := h.readiness.awaitProbe(ctx); err != nil {
+		h.cfg.Log.Warn("answer the readiness probe", "error", err)
+	}
+}
+
 // showReadiness tells the cluster whether the machine serves.
 func (h *effectHandler) showReadiness(isServing bool) {
 	if err := h.readiness.set(isServing); err != nil {

@@ -337,16 +337,7 @@ func (h *effectHandler) runWithTimeout(
 		return plugin.ResultOf(p.Initialize(ctx, c))
 	}
 
-	result := h.services.Run(ctx, p, c)
-
-	// The image of a machine is its only program, so the machine is ready with it.
-	if r.Op == lifecycle.Start && r.View.Policy.Image && !r.View.Policy.Job && !result.Failed() {
-		if err := h.readiness.awaitProbe(ctx); err != nil {
-			h.cfg.Log.Warn("answer the readiness probe", "error", err)
-		}
-	}
-
-	return result
+	return h.services.Run(ctx, p, c)
 }
 
 // findFailureCause returns the cause of a failure: the last line of output, and the location that the output names. If

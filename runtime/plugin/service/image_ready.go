@@ -283,6 +283,7 @@ func (svc *service) monitorImage(ctx context.Context) {
 	printedAt := time.Now()
 	busyAt := time.Now()
 	hinted := rec.Ready
+	isAnnounced := rec.Ready || svc.options.BeforeReady == nil
 	searched := int64(0) // the size of the output at the last search for an exception
 	printedException := false
 	for {
@@ -325,6 +326,11 @@ func (svc *service) monitorImage(ctx context.Context) {
 		state, err := r.evaluate(o)
 		if state == agent.ServiceReady && !page.passed {
 			state, err = svc.checkPage(ctx, page)
+		}
+
+		if state == agent.ServiceReady && !isAnnounced {
+			isAnnounced = true
+			svc.options.BeforeReady(ctx)
 		}
 
 		switch {
