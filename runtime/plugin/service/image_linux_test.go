@@ -2,9 +2,11 @@ package service
 
 import (
 	"cmp"
+	"context"
 	"os"
 	"path/filepath"
 	"strconv"
+	"sync/atomic"
 	"testing"
 
 	"github.com/roboconf/workbench/model"
@@ -68,6 +70,46 @@ func TestAWebProgramMustAnswerThePageOfItsEnvironment(t *testing.T) {
 			want := "it answers GET /orders with 500; " + pageAdvice.String()
 			if got := m.next(agent.ServiceUnready).Error.String(); got != want {
 				t.Errorf("the error is %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestOnlyAReadyImageIsAnnounced(t *testing.T) {
+	for name, c := range map[string]struct {
+		args          []string
+		isWeb         bool
+		state         agent.ServiceState
+		announcements int32
+	}{
+		"a web program":   {[]string{os.Args[0], "shop"}, true, agent.ServiceReady, 1},
+		"another program": {[]string{os.Args[0], "shop"}, false, agent.ServiceReady, 1},
+		"it exits":        {[]string{"/bin/false"}, true, agent.ServiceExited, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newMachine(t, model.Policy{Image: true, Run: model.RunImage}, nil)
+			port := m.freePort()
+
+			p := program.Program{Args: c.args, Env: []string{"port=" + strconv.Itoa(port)}, User: strconv.Itoa(os.Getuid())}
+			if c.isWeb {
+				p.Web = &program.Web{Port: uint16(port), Path: "/", Host: "localhost"}
+			} else {
+				p.Ports = []uint16{uint16(port)}
+			}
+
+			encoded, err := program.Encode(p)
+			m.must(err)
+
+			var announcements atomic.Int32
+			m.options.Programs = map[string]string{program.Variable("App"): encoded}
+			m.options.BeforeReady = func(context.Context) { announcements.Add(1) }
+
+			m.run(lifecycle.Deploy)
+			m.run(lifecycle.Start)
+			m.next(c.state)
+
+			if got := announcements.Load(); got != c.announcements {
+				t.Errorf("it was announced %d times, want %d", got, c.announcements)
 			}
 		})
 	}

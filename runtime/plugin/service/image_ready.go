@@ -283,7 +283,6 @@ func (svc *service) monitorImage(ctx context.Context) {
 	printedAt := time.Now()
 	busyAt := time.Now()
 	hinted := rec.Ready
-	isAnnounced := rec.Ready || svc.options.BeforeReady == nil
 	searched := int64(0) // the size of the output at the last search for an exception
 	printedException := false
 	for {
@@ -328,9 +327,8 @@ func (svc *service) monitorImage(ctx context.Context) {
 			state, err = svc.checkPage(ctx, page)
 		}
 
-		if state == agent.ServiceReady && !isAnnounced {
-			isAnnounced = true
-			svc.options.BeforeReady(ctx)
+		if state == agent.ServiceReady {
+			svc.announceReadiness(ctx)
 		}
 
 		switch {

@@ -136,6 +136,13 @@ func (svc *service) setStateLocked(state agent.ServiceChanged) {
 	}
 }
 
+// announceReadiness calls Options.BeforeReady if the service is an image that has not been ready yet.
+func (svc *service) announceReadiness(ctx context.Context) {
+	if spec, rec := svc.snapshot(); spec.image != nil && !rec.Ready && svc.options.BeforeReady != nil {
+		svc.options.BeforeReady(ctx)
+	}
+}
+
 // reportLocked posts the state if it is new and reports are not paused. The caller must hold mu.
 func (svc *service) reportLocked() {
 	if !svc.reportsPaused && svc.state.State != 0 && svc.state.State != svc.reported {

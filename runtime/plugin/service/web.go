@@ -138,6 +138,10 @@ func (svc *service) watchWeb(ctx context.Context) {
 			state, err = svc.checkPage(ctx, page)
 		}
 
+		if s.decidesReadiness && state == agent.ServiceReady {
+			svc.announceReadiness(ctx)
+		}
+
 		switch {
 		case ctx.Err() != nil || !svc.daemon.Alive():
 			return
