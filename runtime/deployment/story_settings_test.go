@@ -53,7 +53,13 @@ func keyTables() map[string]keyTable {
 
 	docker, _ := targetkeys.Find("docker")
 	common := slices.Concat(targetkeys.Common, targetkeys.Waits)
-	ofEnvironment := targetkeys.Environment[:len(targetkeys.Environment)-len(targetkeys.Server)]
+	ofEnvironment := slices.Clone(targetkeys.Environment[:len(targetkeys.Environment)-len(targetkeys.Server)])
+
+	// The keys of a move tell the client which place to ask. No deployment reads them.
+	ofEnvironment = slices.DeleteFunc(ofEnvironment, func(k targetkeys.Key) bool {
+		return slices.Contains([]string{"deployed-as", "moved", "moving-from"}, k.Name)
+	})
+
 	tables := map[string]keyTable{
 		"preferences": {preferences.File, "", targetkeys.Preferences},
 		"environment": {prodFile, "target = hosts", ofEnvironment},
