@@ -148,7 +148,8 @@ func (k *Keeper) servingSite() (ingress.Site, error) {
 
 	switch {
 	case site == nil:
-		return nil, i18n.Errorf("this needs the proxy, which only an environment on one server, or in a cluster with a domain, has")
+		return nil, i18n.Errorf(
+			"this needs the proxy, which only runs with one-server = true, or in a cluster with a domain")
 	case k.store.URL() == "":
 		return nil, i18n.Errorf("the proxy does not serve this application, because it has no web service that is deployed")
 	}
