@@ -602,6 +602,7 @@ var frenchPhrases = map[string]string{
 	"it must be a number of GB from 1 to 32767, not %s":       "écrivez un nombre de Go entre 1 et 32767, et non %s",
 	"it must be a size from 32m, such as 512m or 2Gi, not %s": "écrivez au moins 32m, comme 512m ou 2Gi, et non %s",
 	"labels that begin with rbc. are reserved":                "les étiquettes commençant par rbc. sont réservées",
+	"the driver local needs it to share files":                "le pilote local en a besoin pour partager des fichiers",
 	"it has two volumes with the name %s":                     "deux volumes ont le nom %s",
 	"it must name a file in the folder of the application":    "indiquez un fichier du dossier de l'application",
 	"it is set for machines without cloud-init, but %s needs cloud-init": "" +
