@@ -6,8 +6,6 @@ import (
 	"maps"
 	"net"
 	"net/netip"
-	"net/rpc"
-	"net/rpc/jsonrpc"
 	"slices"
 	"sync"
 	"time"
@@ -37,7 +35,7 @@ type Hub struct {
 	config   Config
 
 	mu       sync.Mutex
-	replicas map[*rpc.Client]bool
+	replicas map[*client]bool
 }
 
 // NewHub returns a hub without replicas. logRequest gets the entries of their request logs.
@@ -46,13 +44,13 @@ func NewHub(logRequest func(requestlog.Entry)) *Hub {
 		logRequest: logRequest,
 		created:    time.Now(),
 		changing:   make(chan struct{}, 1),
-		replicas:   map[*rpc.Client]bool{},
+		replicas:   map[*client]bool{},
 	}
 }
 
 // Serve keeps the replica at the other end of a connection up to date, until it fails or ctx is canceled.
 func (h *Hub) Serve(ctx context.Context, conn net.Conn) {
-	replica := jsonrpc.NewClient(conn)
+	replica := newClient(conn)
 	defer h.disconnect(replica)
 
 	if h.admit(ctx, replica) != nil {
@@ -60,7 +58,7 @@ func (h *Hub) Serve(ctx context.Context, conn net.Conn) {
 	}
 
 	for retry.Sleep(ctx, pollInterval) == nil {
-		entries, err := call[[]requestlog.Entry](ctx, replica, "TakeRequests", struct{}{}, callTimeout)
+		entries, err := call[[]requestlog.Entry](ctx, replica, methodTakeRequests, struct{}{}, callTimeout)
 		if err != nil {
 			return
 		}
@@ -72,9 +70,9 @@ func (h *Hub) Serve(ctx context.Context, conn net.Conn) {
 }
 
 // admit gives a new replica the configuration. A hub without routes takes those of the replica.
-func (h *Hub) admit(ctx context.Context, replica *rpc.Client) error {
+func (h *Hub) admit(ctx context.Context, replica *client) error {
 	return h.whileUnchanged(ctx, func() error {
-		current, err := call[Config](ctx, replica, "Configure", h.config, callTimeout)
+		current, err := call[Config](ctx, replica, methodConfigure, h.config, callTimeout)
 		if err != nil {
 			return err
 		}
@@ -91,15 +89,15 @@ func (h *Hub) admit(ctx context.Context, replica *rpc.Client) error {
 	})
 }
 
-func (h *Hub) disconnect(replica *rpc.Client) {
+func (h *Hub) disconnect(replica *client) {
 	h.mu.Lock()
 	delete(h.replicas, replica)
 	h.mu.Unlock()
 
-	_ = replica.Close() // It may already be closed.
+	replica.close()
 }
 
-func (h *Hub) connected() []*rpc.Client {
+func (h *Hub) connected() []*client {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
@@ -147,7 +145,8 @@ func (h *Hub) send(ctx context.Context, change Config) {
 	var calls sync.WaitGroup
 	for _, replica := range h.connected() {
 		calls.Go(func() {
-			if _, err := call[Config](context.WithoutCancel(ctx), replica, "Configure", change, callTimeout); err != nil {
+			_, err := call[Config](context.WithoutCancel(ctx), replica, methodConfigure, change, callTimeout)
+			if err != nil {
 				h.disconnect(replica)
 			}
 		})
@@ -172,8 +171,8 @@ func (h *Hub) Routes(ctx context.Context) (routes upstream.Routes, err error) {
 
 // IsConnectedTo reports whether a replica has a connection to a server. A replica that does not answer has none.
 func (h *Hub) IsConnectedTo(ctx context.Context, server netip.AddrPort) bool {
-	return slices.ContainsFunc(h.connected(), func(replica *rpc.Client) bool {
-		isConnected, _ := call[bool](ctx, replica, "IsConnectedTo", server, callTimeout)
+	return slices.ContainsFunc(h.connected(), func(replica *client) bool {
+		isConnected, _ := call[bool](ctx, replica, methodIsConnectedTo, server, callTimeout)
 		return isConnected
 	})
 }
@@ -190,37 +189,10 @@ func (h *Hub) Visit(ctx context.Context, url string) (int, error) {
 		page.Timeout = time.Until(deadline)
 	}
 
-	status, err := call[int](ctx, replicas[0], "Visit", page, page.Timeout+callTimeout)
+	status, err := call[int](ctx, replicas[0], methodVisit, page, page.Timeout+callTimeout)
 	if err == nil && status == 0 {
 		return 0, context.DeadlineExceeded
 	}
 
 	return status, err
-}
-
-// call calls a method of a Replica, and returns its answer. It disconnects a replica that exceeds the timeout.
-func call[T any](ctx context.Context, replica *rpc.Client, method string, argument any, timeout time.Duration) (T, error) {
-	type result struct {
-		answer T
-		err    error
-	}
-
-	// Closing also ends a call that cannot even be sent.
-	timer := time.AfterFunc(timeout, func() { _ = replica.Close() })
-
-	done := make(chan result, 1)
-	go func() {
-		defer timer.Stop()
-
-		var r result
-		r.err = replica.Call("Replica."+method, argument, &r.answer)
-		done <- r
-	}()
-
-	select {
-	case r := <-done:
-		return r.answer, r.err
-	case <-ctx.Done():
-		return *new(T), ctx.Err()
-	}
 }

@@ -1,7 +1,7 @@
 // Package proxylink connects the replicas of the proxy in a cluster with their manager.
 //
 // Each replica connects to the port of the manager, because a manager outside of the cluster cannot reach it. On that
-// connection, the manager calls the replica with JSON-RPC. A replica keeps serving with its last configuration while the
+// connection, the manager calls the replica. A replica keeps serving with its last configuration while the
 // manager is away (ADR 0065).
 package proxylink
 

@@ -2,13 +2,11 @@ package proxylink
 
 import (
 	"context"
+	"fmt"
 	"log"
 	"net"
 	"net/netip"
-	"net/rpc"
-	"net/rpc/jsonrpc"
 	"sync"
-	"time"
 
 	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/platform/container/front"
@@ -18,8 +16,7 @@ import (
 // maxPendingEntries limits the entries of the request log that wait for the manager. Further ones are dropped.
 const maxPendingEntries = 20_000
 
-// Replica is one process of the proxy. Its exported methods are the calls of the manager, in the form that net/rpc
-// requires.
+// Replica is one process of the proxy.
 type Replica struct {
 	inner *front.Inner
 	// configured is closed when the proxy can answer requests.
@@ -47,8 +44,24 @@ func (r *Replica) logRequest(e requestlog.Entry) {
 	}
 }
 
-// Configure applies a change. It answers with the routes that the replica then has.
-func (r *Replica) Configure(change Config, current *Config) error {
+// handle runs a call of the manager.
+func (r *Replica) handle(q request) (any, error) {
+	switch q.Method {
+	case methodConfigure:
+		return withArgument(q, r.configure)
+	case methodIsConnectedTo:
+		return withArgument(q, r.isConnectedTo)
+	case methodVisit:
+		return withArgument(q, r.visit)
+	case methodTakeRequests:
+		return r.takeRequests(), nil
+	}
+
+	return nil, fmt.Errorf("this version of the proxy has no method %s", q.Method)
+}
+
+// configure applies a change, and returns the routes that the replica then has.
+func (r *Replica) configure(change Config) (Config, error) {
 	if change.Site != nil {
 		r.inner.SetSite(*change.Site)
 	}
@@ -63,46 +76,39 @@ func (r *Replica) Configure(change Config, current *Config) error {
 		r.markConfigured()
 	}
 
-	current.Routes = r.inner.Routes()
-	return nil
+	return Config{Routes: r.inner.Routes()}, nil
 }
 
-// IsConnectedTo answers whether the replica has a connection to a server.
-func (r *Replica) IsConnectedTo(server netip.AddrPort, isConnected *bool) error {
-	*isConnected = r.inner.IsConnectedTo(server)
-	return nil
+func (r *Replica) isConnectedTo(server netip.AddrPort) (bool, error) {
+	return r.inner.IsConnectedTo(server), nil
 }
 
-// Visit requests a page, and answers with the status of the response, or with 0 after the timeout.
-func (r *Replica) Visit(page Page, status *int) (err error) {
+// visit requests a page, and returns the status of the response, or 0 after the timeout.
+func (r *Replica) visit(page Page) (int, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), page.Timeout)
 	defer cancel()
 
-	*status, err = r.inner.Visit(ctx, page.URL)
+	status, err := r.inner.Visit(ctx, page.URL)
 	if ctx.Err() != nil {
-		return nil
+		return status, nil
 	}
 
-	return err
+	return status, err
 }
 
-// TakeRequests answers with the entries of the request log since the last call.
-func (r *Replica) TakeRequests(_ struct{}, entries *[]requestlog.Entry) error {
+// takeRequests returns the entries of the request log since the last call.
+func (r *Replica) takeRequests() []requestlog.Entry {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	// A result of null would count as an error.
-	*entries = append([]requestlog.Entry{}, r.pending...)
+	entries := r.pending
 	r.pending = nil
 
-	return nil
+	return entries
 }
 
 // follow answers the calls of the manager until ctx is canceled. It connects again after each error.
 func (r *Replica) follow(ctx context.Context, dial func(context.Context) (net.Conn, error), log *log.Logger) {
-	server := rpc.NewServer()
-	_ = server.Register(r) // Replica has methods of the right form.
-
 	for wasReported := false; ctx.Err() == nil; _ = retry.Sleep(ctx, redialDelay) {
 		dialCtx, cancel := context.WithTimeout(ctx, reconnectTime)
 		conn, err := dial(dialCtx)
@@ -120,38 +126,10 @@ func (r *Replica) follow(ctx context.Context, dial func(context.Context) (net.Co
 		log.Print("connected to the manager")
 		wasReported = false
 
-		// ServeCodec also waits for the calls in progress, such as a visit, which must not delay the next connection.
-		watched := newWatchedConn(conn)
-		go server.ServeCodec(jsonrpc.NewServerCodec(watched))
-
-		select {
-		case <-watched.failed:
-		case <-ctx.Done():
-		}
+		stopWatching := context.AfterFunc(ctx, func() { _ = conn.Close() })
+		serve(conn, r.handle)
+		stopWatching()
 
 		_ = conn.Close() // It has already failed.
 	}
-}
-
-// watchedConn is a connection that reports when a read fails, or has waited for silenceTimeout.
-type watchedConn struct {
-	net.Conn
-	failed     chan struct{}
-	markFailed func()
-}
-
-func newWatchedConn(conn net.Conn) watchedConn {
-	failed := make(chan struct{})
-	return watchedConn{conn, failed, sync.OnceFunc(func() { close(failed) })}
-}
-
-func (c watchedConn) Read(buffer []byte) (int, error) {
-	_ = c.SetReadDeadline(time.Now().Add(silenceTimeout)) // The read notices a broken connection.
-
-	n, err := c.Conn.Read(buffer)
-	if err != nil {
-		c.markFailed()
-	}
-
-	return n, err
 }
