@@ -38,6 +38,7 @@ const (
 	Describe  Mode = "describe"  // only sends Info
 	Pipes     Mode = "pipes"     // runs the arguments as a command
 	Terminal  Mode = "terminal"  // takes a Size as first argument, and runs the rest in a terminal
+	Plain     Mode = "plain"     // like Pipes, with the account, folder and variables of the helper itself
 	Connect   Mode = "connect"   // connects to the TCP port in the argument; 0 means Info.Port
 	Multiplex Mode = "multiplex" // serves the sessions of a Mux
 	Flush     Mode = "flush"     // makes servers save their data; the arguments are instances
@@ -48,7 +49,7 @@ const (
 	// These modes have no frames either. They serve the manager in a cluster, which cannot unset the variables of
 	// process 1 for a command. An older helper prints Greeting instead of their answer.
 	SearchFolders   Mode = "search-folders"   // prints a JSON array with a dbscan.Result for each argument
-	ListWritten     Mode = "list-written"     // prints a JSON array of the files that the program wrote outside of volumes
+	ListWritten     Mode = "list-written"     // prints a JSON array of the files written outside of volumes
 	ReplaceSettings Mode = "replace-settings" // reads new user data, whose size is the argument
 )
 
@@ -74,6 +75,16 @@ func (r Request) Command() []string {
 
 // IsHelper reports whether a command is the result of Request.Command.
 func IsHelper(command []string) bool { return len(command) > 0 && command[0] == Program }
+
+// IsForwarding reports whether a command starts a helper that serves roboconf forward.
+func IsForwarding(command []string) bool {
+	if !IsHelper(command) {
+		return false
+	}
+
+	q, _ := ParseRequest(command[1:])
+	return q.Mode == Connect || q.Mode == Multiplex
+}
 
 // agentScript is the name under which the shell runs the script of AsAgent.
 const agentScript = "roboconf-as-agent"

@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/plugin/service"
 )
 
 // These are the exit codes of a shell (POSIX, Shell Command Language, 2.8.2).
@@ -27,10 +28,31 @@ const (
 // hangUpTime is how long a program may continue after its client has disconnected.
 const hangUpTime = 5 * time.Second
 
+// deliveryTime is how long a slow client may take to read the rest of the output after the program has exited.
+const deliveryTime = time.Hour
+
 // Main runs this process as a helper. It must have been started through execwire.Link.
 func Main(ctx context.Context, q execwire.Request) {
 	detach()
 	Serve(ctx, filepath.Dir(os.Args[0]), q, os.Stdin, os.Stdout)
+
+	if q.Mode == execwire.Pipes || q.Mode == execwire.Plain {
+		awaitDisconnection(ctx, os.Stdin)
+	}
+}
+
+// awaitDisconnection waits until the client has closed the input, which it does after the Exit frame. Kubernetes can
+// drop the output that is still on its way when a process exits.
+func awaitDisconnection(ctx context.Context, in io.Reader) {
+	ctx, cancel := context.WithTimeout(ctx, deliveryTime)
+	defer cancel()
+
+	go func() {
+		_, _ = io.Copy(io.Discard, in) // An error is a disconnection too.
+		cancel()
+	}()
+
+	<-ctx.Done()
 }
 
 // helper is the machine's side of a session.
@@ -112,6 +134,8 @@ func (h *helper) serveRequest(ctx context.Context, dir string, q execwire.Reques
 		return h.exportContext(dir, q.Path)
 	case execwire.FollowPools:
 		return 0, h.sendPools(ctx, dir)
+	case execwire.Plain:
+		return h.runCommand(ctx, service.ExecContext{Env: os.Environ()}, "", q.Args)
 	}
 
 	instance, err := queryAgent(dir, q.Path)

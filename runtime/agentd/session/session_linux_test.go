@@ -77,6 +77,9 @@ func TestCommands(t *testing.T) {
 	expect(t, must(open(t, plain, execwire.Pipes)), "echo $PWD $KEY; echo no >&2; exit 3", "/usr \xff\n", 3)
 	expect(t, must(open(t, plain, execwire.Terminal, execwire.Size(90, 30), "stty", "size")), "", "30 90\r\n", 0)
 
+	t.Setenv("KEY", "of the helper")
+	expect(t, must(open(t, plain, execwire.Plain, "sh", "-c", "echo $KEY; exit 4")), "", "of the helper\n", 4)
+
 	database := service.ExecContext{Setup: "export A=b", Client: "echo client $A"}
 	expect(t, must(open(t, database, execwire.Pipes)), "", "client b\n", 0)
 	expect(t, must(open(t, database, execwire.Pipes, "printenv", "A")), "", "b\n", 0)

@@ -242,8 +242,3 @@ func (p *provider) checkSharedStorage(ctx context.Context, properties map[string
 
 	return []api.Requirement{{Name: "shared folders", Found: found}}
 }
-
-// Shell runs a command in the container of a machine, and returns its exit code.
-func (p *provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
-	return p.engine.Shell(ctx, m.Spec(), cluster.Terminal(t), command)
-}
