@@ -15,9 +15,11 @@ import (
 // runShell runs a program on a machine, with the request body as its input. It sends the program's output, and finally
 // its exit code.
 func runShell(ctx context.Context, f deployment.Handle, q api.ShellRequest, send func(api.ShellOutput) error) error {
-	if err := f.CheckServing(); err != nil { // A program could write data that the move has already copied.
+	endSession, err := f.OpenSession(q.Command)
+	if err != nil {
 		return err
 	}
+	defer endSession()
 
 	// mu guards send, which stdout and stderr share, and which must not be called after this function has returned.
 	var mu sync.Mutex
@@ -40,7 +42,6 @@ func runShell(ctx context.Context, f deployment.Handle, q api.ShellRequest, send
 	t.Err = writerFunc(func(p []byte) error { return output(api.ShellOutput{Stderr: p}) })
 
 	var exit int
-	var err error
 	if q.OneOff { // The exit code of the command is part of the output.
 		err = deployment.RunOneOff(ctx, f, t, q)
 	} else {

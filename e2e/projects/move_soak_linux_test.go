@@ -4,7 +4,10 @@ package projects
 
 import (
 	"bufio"
+	"errors"
+	"io"
 	"net/http"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -35,7 +38,8 @@ func (b *bed) killAt(steps []move.Step, delay time.Duration, args ...string) (ki
 	for lines := bufio.NewScanner(stderr); killedAt == "" && lines.Scan(); {
 		output.WriteString(lines.Text() + "\n")
 
-		if at := slices.IndexFunc(steps, func(s move.Step) bool { return s.Title().String() == lines.Text() }); at >= 0 {
+		at := slices.IndexFunc(steps, func(s move.Step) bool { return s.Title().String() == lines.Text() })
+		if at >= 0 {
 			killedAt = steps[at]
 			defer time.AfterFunc(delay, func() { _ = cmd.Process.Kill() }).Stop() // It may have ended by itself.
 		}
@@ -89,6 +93,7 @@ func TestMoveLosesNoWrite(t *testing.T) {
 	b.killAtEachStep()
 	writers.expectAllMoved() // The DNS record has not changed, so this needs the certificate of the old server.
 
+	b.expect(b.run("roboconf", "run", prod, "web", "cat", "uploads/late"), "written late")
 	b.expectSettingsMoved()
 	b.rebootServer()
 	b.expectOldPlaceClosed(stale)
@@ -109,11 +114,50 @@ func (b *bed) killAtEachStep() {
 			b.t.Logf("killed during %q", b.killAt([]move.Step{step}, 2*time.Second, b.moveToSpare()...))
 		}
 
+		if step == move.Rehearse {
+			b.writeWhileTheMoveWaits()
+		}
+
 		if step == move.Copy {
 			b.refused("the move of prod is not finished", "deploy", "prod", "--yes")
 			b.rebootServer()
 		}
 	}
+}
+
+// writeWhileTheMoveWaits opens a session, which writes a file once the move has announced that it waits for it.
+func (b *bed) writeWhileTheMoveWaits() {
+	session := b.command("roboconf", "run", prod, "web", "sh", "-c", "echo open; cat >uploads/late")
+	input, err := session.StdinPipe()
+	b.must(err)
+	b.startUntil(session, "open")
+
+	mover := b.command("roboconf", b.moveToSpare()...)
+	b.startUntil(mover, "waiting for the open sessions")
+	b.must(mover.Process.Kill())
+	_ = mover.Wait() // It was killed.
+
+	_, err = io.WriteString(input, "written late")
+	b.must(errors.Join(err, input.Close(), session.Wait()))
+}
+
+// startUntil starts a command, and returns when it has printed a line with a text.
+func (b *bed) startUntil(cmd *exec.Cmd, text string) {
+	b.t.Helper()
+
+	output, err := cmd.StdoutPipe()
+	b.must(err)
+	cmd.Stderr = cmd.Stdout
+	b.must(cmd.Start())
+
+	var seen strings.Builder
+	for lines := bufio.NewScanner(output); lines.Scan(); seen.WriteString(lines.Text() + "\n") {
+		if strings.Contains(lines.Text(), text) {
+			return
+		}
+	}
+
+	b.t.Fatalf("%q has ended without %q:\n%s", cmd.Args, text, &seen)
 }
 
 func (b *bed) expectSettingsMoved() {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/movestate"
@@ -38,6 +39,26 @@ func (h Handle) checkMove(allows func(api.MovePhase) bool) error {
 
 // CheckServing returns an error if a move keeps users and schedules from acting on the application.
 func (h Handle) CheckServing() error { return h.checkMove(movestate.IsServing) }
+
+// OpenSession admits a command of a user until end is called. The command could write data that a move has already
+// copied, so a move waits for it, and refuses it once the application is stopped.
+func (h Handle) OpenSession(command []string) (end func(), err error) {
+	end = func() {}
+
+	// A forwarded port only reaches servers, which the move stops.
+	if h.Environment != "" && !execwire.IsForwarding(command) {
+		if end, err = h.moveStore().OpenSession(); err != nil {
+			end = func() {} // A full disk must not lock out the shell that cleans it up. No move can begin then.
+		}
+	}
+
+	if err := h.CheckServing(); err != nil {
+		end()
+		return nil, err
+	}
+
+	return end, nil
+}
 
 // CheckNotMoving returns an error if the environment is being moved, or has left this place.
 func (h Handle) CheckNotMoving() error {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/backup"
 	"github.com/roboconf/workbench/runtime/deployment/datacopy"
@@ -28,6 +29,8 @@ const (
 	moveRunsTimeout = 10 * time.Minute
 	// moveStopTimeout is how long all programs together may take to stop.
 	moveStopTimeout = 5 * time.Minute
+
+	sessionsPoll = 200 * time.Millisecond
 )
 
 // announceMove makes the deployment refuse plans from now on.
@@ -139,8 +142,35 @@ func runningWork(a status.Automation) (names []string) {
 	return slices.Compact(names)
 }
 
-// awaitRuns waits until no command and no scheduled task is running.
+// awaitSessions waits until no user has a shell or a command open.
+func (s *Running) awaitSessions(ctx context.Context, progress func(i18n.Text)) error {
+	store := s.Current().moveStore()
+
+	count, err := store.CountSessions()
+	if count > 0 {
+		progress(i18n.Textf("waiting for the open sessions of roboconf run, exec and shell to end"))
+	}
+
+	for deadline := time.Now().Add(moveRunsTimeout); count > 0; count, err = store.CountSessions() {
+		if time.Now().After(deadline) {
+			return api.ErrRefused.Errorf(
+				"a session of roboconf run, exec or shell is still open; move the environment when it has ended")
+		}
+
+		if err := retry.Sleep(ctx, sessionsPoll); err != nil {
+			return err
+		}
+	}
+
+	return err
+}
+
+// awaitRuns waits until no session, no command and no scheduled task is running.
 func (s *Running) awaitRuns(ctx context.Context, progress func(i18n.Text)) error {
+	if err := s.awaitSessions(ctx, progress); err != nil {
+		return err
+	}
+
 	app, _ := s.manager.App(s.Name)
 
 	names := runningWork(app.Automation)
@@ -360,11 +390,13 @@ func (h Handle) collectForMove(
 
 	for _, p := range earlier {
 		_, hasMachine := app.Status(p.Path)
-		isFound := slices.ContainsFunc(collected.Parts, func(found target.BackupPart) bool { return found.Dir == p.Dir })
+		isFound := slices.ContainsFunc(collected.Parts, func(found target.BackupPart) bool {
+			return found.Dir == p.Dir
+		})
 
 		if p.Kind == target.BackupAnonymous && hasMachine && !isFound {
-			return collected, i18n.Errorf("the folder %s of %s can only be read while its server runs; put it in a volume",
-				p.Folder, p.Path)
+			return collected, i18n.Errorf("the folder %s of %s can only be read while its server runs; put it in "+
+				"a volume", p.Folder, p.Path)
 		}
 	}
 

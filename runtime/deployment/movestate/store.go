@@ -31,7 +31,7 @@ type State struct {
 
 // Activity describes what runs in a deployment, as far as its files do not say.
 type Activity struct {
-	Stopped       []string               `json:"stopped,omitempty"` // the paths of the instances that a user has stopped
+	Stopped       []string               `json:"stopped,omitempty"` // the paths that a user has stopped
 	RulesFrozen   bool                   `json:"rulesFrozen,omitempty"`
 	AcceptedRules []string               `json:"acceptedRules,omitempty"`
 	SuspendedJobs []string               `json:"suspendedJobs,omitempty"`
