@@ -37,6 +37,10 @@ func (s *Running) Started(ctx context.Context) error {
 	}
 
 	s.releases.Review()
+	if ports := s.capabilities.PortAwaiter; ports != nil && s.Current().siteStore().URL() == "" {
+		ports.AwaitPorts(ctx, s.Present())
+	}
+
 	return errors.Join(s.resumeAutomation(ctx), s.relabel(ctx), s.site.Check(ctx))
 }
 

@@ -92,7 +92,7 @@ type Review struct {
 	Template *template.Template
 	Status   func(path string) manager.Status // the zero value for a new instance
 	Replaced []string                         // the paths of the existing machines that are created again
-	Surge    map[string]string                // maps the path of each temporary replica in Template to that of its original
+	Surge    map[string]string                // maps each temporary replica in Template to its original, by path
 }
 
 // AgentUpgrader is a Provider that can replace the agent of a machine while its software keeps running.
@@ -147,6 +147,12 @@ type Observer interface {
 type Locator interface {
 	// Locate returns the node of a machine, and how users reach its ports. It may be called often.
 	Locate(app string, machine manager.Status, hasPorts bool) (node string, endpoints []string, access i18n.Text)
+}
+
+// PortAwaiter is a Provider whose published ports open a little after their programs have started.
+type PortAwaiter interface {
+	// AwaitPorts waits until the published ports of a settled application accept connections.
+	AwaitPorts(ctx context.Context, app api.App)
 }
 
 // LogReader is a Provider that can read the logs of agents.

@@ -42,6 +42,7 @@ type Capabilities struct {
 	// What users see of machines.
 	Observer      Observer
 	Locator       Locator
+	PortAwaiter   PortAwaiter
 	LogReader     LogReader
 	ConsoleReader target.ConsoleReader
 
@@ -101,6 +102,7 @@ func CapabilitiesOf(provider Provider) Capabilities {
 
 	c.Observer, _ = provider.(Observer)
 	c.Locator, _ = provider.(Locator)
+	c.PortAwaiter, _ = provider.(PortAwaiter)
 	c.LogReader, _ = provider.(LogReader)
 	c.ConsoleReader, _ = provider.(target.ConsoleReader)
 

@@ -84,7 +84,8 @@ func (c Cluster) newSite(t *testing.T) *site {
 	return s
 }
 
-// addEnvironment adds the environment with the flags of the cluster and some more, and returns what env add has printed.
+// addEnvironment adds the environment with the flags of the cluster and some more, and returns what env add has
+// printed.
 func (s *site) addEnvironment(t *testing.T, flags ...string) string {
 	flags = append(flags, "--registry", clustertest.Registry+"/team")
 	output := s.AddEnvironment(t, append(flags, s.Flags...)...)
@@ -263,11 +264,7 @@ func (s *site) testDestroy(t *testing.T) {
 	domain := s.Await(t, "the status", Started).Domain
 	s.Run(t, "", "destroy", "--volumes")
 
-	wait.Until(t, "the removal of all objects", func() error {
-		if volumes, others := s.Left(t, domain); len(volumes)+len(others) > 0 {
-			return fmt.Errorf("left: %q %q", volumes, others)
-		}
-
-		return nil
-	})
+	if volumes, others := s.Left(t, domain); len(volumes)+len(others) > 0 {
+		t.Errorf("left: %q %q", volumes, others)
+	}
 }

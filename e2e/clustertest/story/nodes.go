@@ -138,7 +138,7 @@ func PublishedPort(t *testing.T, c Cluster, whileBroken func(*testing.T)) {
 
 	output := s.Run(t, "2 of 2 started", "deploy", "--yes")
 	s.url = strings.TrimSpace(regexp.MustCompile(`http://\S+/\n$`).FindString(output))
-	wait.True(t, "the port", func() bool { return strings.HasPrefix(s.get(s.url), "200 ") })
+	s.expect(t, s.url, "200 ")
 
 	runChapters(t,
 		chapter{"a good update", s.update},
