@@ -84,7 +84,7 @@ func (s Store) Review(ctx context.Context, site ingress.Site, change Change) (Re
 	}
 
 	if inCluster, hasEntrance := site.(ingress.ClusterSite); hasEntrance {
-		notes, refusals, err := inCluster.ReviewCluster(ctx, change.Settings)
+		notes, refusals, err := inCluster.ReviewCluster(ctx, change.Settings, change.Carried)
 		review.Notes = append(review.Notes, planline.Notes(notes)...)
 		review.Blockers = append(review.Blockers, refusals...)
 

@@ -33,18 +33,22 @@ const (
 
 // Review implements ingress.Site.
 func (s site) Review(ctx context.Context, settings ingress.Settings) ([]i18n.Text, error) {
-	_, blockers, err := s.ReviewCluster(ctx, settings)
+	_, blockers, err := s.ReviewCluster(ctx, settings, nil)
 	return blockers, err
 }
 
 // ReviewCluster implements ingress.ClusterSite.
-func (s site) ReviewCluster(ctx context.Context, settings ingress.Settings) (notes, blockers []i18n.Text, err error) {
+func (s site) ReviewCluster(
+	ctx context.Context, settings ingress.Settings, carried []string,
+) (notes, blockers []i18n.Text, err error) {
 	entrance, err := s.entrance(settings.Names)
 	if err != nil { // The user is asked for secrets after the plan.
 		return []i18n.Text{i18n.Textf("warning: the cluster is not checked: %s", err)}, nil, nil
 	}
 
+	entrance.Carried = carried
 	review, err := s.engine.ReviewEntrance(ctx, entrance)
+
 	return review.Notes, review.Blockers, err
 }
 
@@ -71,7 +75,8 @@ func (p *provider) checkEntrance(ctx context.Context) (needs []api.Requirement) 
 	}
 
 	if needs == nil {
-		needs = append(needs, api.Requirement{Name: name, Found: i18n.Join("; ", append([]i18n.Text{review.Found}, review.Notes...)...)})
+		found := i18n.Join("; ", slices.Insert(review.Notes, 0, review.Found)...)
+		needs = append(needs, api.Requirement{Name: name, Found: found})
 	}
 
 	return needs

@@ -18,8 +18,9 @@ const clusterKey = "in-cluster"
 // ClusterSite is a Site behind the ingress controller of a cluster.
 type ClusterSite interface {
 	Site
-	// ReviewCluster is like Review, and also says what the cluster will do for the site.
-	ReviewCluster(ctx context.Context, s Settings) (notes, blockers []i18n.Text, err error)
+	// ReviewCluster is like Review, and also says what the cluster will do for the site. carried lists the names
+	// whose certificates a move brings along.
+	ReviewCluster(ctx context.Context, s Settings, carried []string) (notes, blockers []i18n.Text, err error)
 	// CheckEntrance waits until the ingress controller passes requests on. It returns a warning for each reason why
 	// visitors may not arrive. They are no errors, because the manager may see another network than visitors do.
 	CheckEntrance(ctx context.Context, s Settings) (warnings []i18n.Text)

@@ -26,7 +26,7 @@ type movingApp struct {
 // clusterSite is a recordingSite in a cluster.
 type clusterSite struct{ recordingSite }
 
-func (*clusterSite) ReviewCluster(context.Context, Settings) (_, _ []i18n.Text, _ error) {
+func (*clusterSite) ReviewCluster(context.Context, Settings, []string) (_, _ []i18n.Text, _ error) {
 	return nil, nil, nil
 }
 
@@ -35,7 +35,8 @@ func (*clusterSite) CheckEntrance(context.Context, Settings) []i18n.Text { retur
 func withMovingApp(t *testing.T, test func(*movingApp)) {
 	synctest.Test(t, func(t *testing.T) {
 		app := &movingApp{t: t, router: &Router{}, site: &clusterSite{}, activities: map[string]*Activity{}}
-		for machine, component := range map[string]string{"/lb": "Balancer", "/web1": "Web", "/web2": "Web", "/db": "Db"} {
+		components := map[string]string{"/lb": "Balancer", "/web1": "Web", "/web2": "Web", "/db": "Db"}
+		for machine, component := range components {
 			app.activities[machine] = &Activity{Path: machine + "/it", Component: component, Started: time.Now()}
 		}
 

@@ -22,14 +22,16 @@ const ProxyReplicas = 2
 // ProxyGrace is the time from SIGTERM to SIGKILL for a replica of the proxy, whose requests may wait for a minute.
 const ProxyGrace = 90 * time.Second
 
-// Entrance is the way of visitors into an application: the objects that tell the ingress controller of the cluster about
-// its names, and the replicas of the proxy to which they lead (ADR 0065).
+// Entrance is the way of visitors into an application: the objects that tell the ingress controller of the cluster
+// about its names, and the replicas of the proxy to which they lead (ADR 0065).
 type Entrance struct {
 	// App names the application. Its scope is not used.
 	App target.Key
 	// Properties are those of the target.
 	Properties map[string]string
 	Names      []string
+	// Carried lists the names whose certificates a move brings along. It is only set in a plan.
+	Carried []string
 	// Proxy is the zero value in a plan.
 	Proxy Proxy
 }

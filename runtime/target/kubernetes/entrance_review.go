@@ -141,9 +141,28 @@ func (r *entranceReview) checkSecrets(secrets []tlsSecret) {
 		}
 	}
 
-	if len(uncovered) > 0 {
-		r.warn("unless the ingress controller has a certificate for %s, browsers will refuse it; set %s or %s in the target",
-			abbreviateNames(uncovered), targetkeys.TLSIssuer, targetkeys.TLSSecret)
+	r.warnOfUncovered(uncovered)
+}
+
+// warnOfUncovered adds a warning for the names that have neither a Secret nor an issuer.
+func (r *entranceReview) warnOfUncovered(names []string) {
+	var carried, missing []string
+	for _, name := range names {
+		if slices.Contains(r.Carried, name) {
+			carried = append(carried, name)
+		} else {
+			missing = append(missing, name)
+		}
+	}
+
+	if carried != nil {
+		r.warn("the certificate of %s moves along, but nothing renews it in the cluster; set %s in the target",
+			abbreviateNames(carried), targetkeys.TLSIssuer)
+	}
+
+	if missing != nil {
+		r.warn("unless the ingress controller has a certificate for %s, browsers will refuse it; set %s or %s in "+
+			"the target", abbreviateNames(missing), targetkeys.TLSIssuer, targetkeys.TLSSecret)
 	}
 }
 
@@ -171,7 +190,9 @@ func (r *entranceReview) checkOtherIngresses(ctx context.Context) error {
 
 		for _, rule := range other.Spec.Rules {
 			// An Ingress for other paths, such as that of a challenge of cert-manager, takes nothing away.
-			hasRoot := slices.ContainsFunc(rule.HTTP.Paths, func(p kubeapi.IngressPath) bool { return len(p.Path) <= 1 })
+			hasRoot := slices.ContainsFunc(rule.HTTP.Paths, func(p kubeapi.IngressPath) bool {
+				return len(p.Path) <= 1
+			})
 			if hasRoot && slices.Contains(r.Names, rule.Host) {
 				r.block("the Ingress %s already has %s; remove it, or choose another domain", other.Name, rule.Host)
 			}
@@ -179,8 +200,8 @@ func (r *entranceReview) checkOtherIngresses(ctx context.Context) error {
 	}
 
 	if !exists && err == nil {
-		r.note("creates in the namespace %s: the Ingress %s, and a Deployment of that name with %d replicas of the proxy",
-			r.client.Namespace, r.name(), cluster.ProxyReplicas)
+		r.note("creates in the namespace %s: the Ingress %s, and a Deployment of that name with %d replicas of "+
+			"the proxy", r.client.Namespace, r.name(), cluster.ProxyReplicas)
 	}
 
 	return err
