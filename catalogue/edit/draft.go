@@ -28,6 +28,10 @@ const descriptorFile = "descriptor/application.properties"
 // Draft is an application with changes that are not written yet. A Draft must be discarded after one of its methods has
 // returned an error.
 type Draft struct {
+	// BehindProxy says that the change is meant for an environment whose proxy spreads requests over all replicas. A
+	// load balancer can then have replicas too.
+	BehindProxy bool
+
 	dir   string // the folder of the model
 	files *overlayFS
 	lock  packages.Lock

@@ -132,6 +132,10 @@ func (ed *serviceEditor) putBehindBalancer(ctx context.Context, s *services.Serv
 		return ""
 	}
 
+	if weighs && ed.BehindProxy && !slices.ContainsFunc(ports, hasFixedHostPort) {
+		return ""
+	}
+
 	if p, err := parsePort(ports[len(ports)-1]); weighs || len(ports) > 1 || err != nil || p.Protocol != "tcp" ||
 		ed.packageOf(s.Component) != nil {
 		ed.refuseSecondPublisher(s, ports)
@@ -152,6 +156,12 @@ func (ed *serviceEditor) putBehindBalancer(ctx context.Context, s *services.Serv
 
 	ed.addBackend(ed.balancer(), s)
 	return ed.balancer().Name
+}
+
+// hasFixedHostPort reports whether only one machine of a host can have a port mapping.
+func hasFixedHostPort(item string) bool {
+	p, err := parsePort(item)
+	return err != nil || (p.Host != 0 && p.HostLast == 0)
 }
 
 // refuseSecondPublisher refuses another replica of a service that publishes ports. For a load balancer, it names the

@@ -67,6 +67,12 @@ func TestServicesFromNothingAndBack(t *testing.T) {
 	p.has("graph/Shop/recipe.properties", "packages = python3")
 	p.refuses(counts("postgresql", 2), "would not have the data")
 	p.refuses(counts("haproxy", 2), "only one replica")
+	p.change(func(d *Draft) error {
+		d.BehindProxy = true
+		return d.SetCount(t.Context(), "haproxy", 2)
+	})
+	p.has(mainInstances, "name: balancer2;")
+	p.change(counts("haproxy", 1))
 	p.refuses(serverFor("mariadb", "web"), "disconnect it first")
 	p.refuses(connects("haproxy", "worker"), "no port for HTTP")
 	p.refuses(renames("web", "worker"), "in use")

@@ -17,11 +17,13 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/names"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/up"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -106,6 +108,8 @@ func (sc scaler) run(ctx context.Context, args []string) error {
 		return err
 	}
 
+	draft.BehindProxy = sc.hasClusterProxy()
+
 	files := names.FromModel(draft.Model().App)
 	counts, err := parseCounts(files, args)
 	if err != nil {
@@ -131,6 +135,16 @@ func (sc scaler) run(ctx context.Context, args []string) error {
 	}
 
 	return sc.scale(ctx, counts, change, before)
+}
+
+// hasClusterProxy reports whether the environment is in a cluster, and has a domain.
+func (sc scaler) hasClusterProxy() bool {
+	if sc.environment == "" {
+		return false
+	}
+
+	e, err := environment.Open(sc.dir, sc.environment)
+	return err == nil && target.InCluster(e.Target) && target.ServerSettings(e.Target)[targetkeys.Domain] != ""
 }
 
 // refreshModel brings the changes of a Compose file or a Procfile into the model. It must come before the edit, because
