@@ -28,7 +28,7 @@ func (p *Pane) drawBackups(g *cell.Grid, t *theme.Theme, y int) int {
 	}
 
 	if b.KeyPending {
-		y = drawParagraph(g, t, 1, y, "Only the server has the key of its backups. Press K to get it.", theme.Warning)
+		y = drawParagraph(g, t, 1, y, "You have no copy of the backup key yet. Press K to get it.", theme.Warning)
 	}
 
 	for _, alarm := range b.Alarms {
