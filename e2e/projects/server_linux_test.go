@@ -16,17 +16,27 @@ import (
 	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
-// The life of an application on one server, from the bare host to its successor.
+// An application gets from a bare host to HTTPS, and its good and broken updates lose no request.
 func TestOneServer(t *testing.T) {
 	t.Parallel()
 
 	b := newBedWith(t, filesWithUploads(t))
-	for n, step := range []func(){
-		b.firstPush, b.changesLoseNoRequest, b.secondApplication, b.failedPushes, b.reboots, b.lossOfTheServer,
-	} {
+	b.runSteps(b.firstPush, func() { b.brokenPushesLoseNothing("Second") })
+}
+
+// The life of an application on one server, from the bare host to its successor.
+func TestLifeOfOneServer(t *testing.T) {
+	t.Parallel()
+
+	b := newBedWith(t, filesWithUploads(t))
+	b.runSteps(b.firstPush, b.changesLoseNoRequest, b.secondApplication, b.failedPushes, b.reboots, b.lossOfTheServer)
+}
+
+func (b *bed) runSteps(steps ...func()) {
+	for n, step := range steps {
 		begun := time.Now()
 		step()
-		t.Logf("step %d took %s", n+1, time.Since(begun).Round(time.Second))
+		b.t.Logf("step %d took %s", n+1, time.Since(begun).Round(time.Second))
 	}
 }
 
