@@ -31,7 +31,8 @@ func (m managerServer) addMoveRoutes(r router, d managedApp) {
 		}
 
 		progress := func(text i18n.Text) { _ = send(api.Report{Text: text}) } // If sending fails, ctx is canceled too.
-		return d.Audit(ctx, "move: "+string(q.Step), func() error { return d.TakeMoveStep(ctx, q, addTokens, progress) })
+		return d.Audit(
+			ctx, "move: "+string(q.Step), func() error { return d.TakeMoveStep(ctx, q, addTokens, progress) })
 	})
 
 	addReply(r, api.GetMoveSettings, func(ctx context.Context, _ api.None) (settings api.MoveSettings, err error) {

@@ -22,7 +22,9 @@ import (
 const stagingTarget = ".roboconf/targets/staging.properties"
 
 // withCloud opens the lamp without any environment. Promote lists the lab, then the environments of the files.
-func withCloud(t *testing.T, w, h int, lang diag.Language, adjust ...func(p *labour, dir string)) (*labour, *setuptest.Cloud) {
+func withCloud(
+	t *testing.T, w, h int, lang diag.Language, adjust ...func(p *labour, dir string),
+) (*labour, *setuptest.Cloud) {
 	t.Helper()
 
 	dir := filepath.Join(t.TempDir(), "lamp")

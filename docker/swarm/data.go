@@ -102,8 +102,11 @@ func (inv inventory) dataMachines(app target.Key) (list []cluster.DataMachine) {
 
 		m := cluster.DataMachine{Key: k}
 		for _, v := range spec.Mounts {
-			if v.Type == mount.TypeVolume && v.Target != cluster.AgentFolder && !strings.HasPrefix(v.Target, lockFolder) {
-				m.Mounts = append(m.Mounts, cluster.DataMount{VolumeID: v.Source, Folder: v.Target, ReadOnly: v.ReadOnly})
+			isInternal := v.Target == cluster.AgentFolder || strings.HasPrefix(v.Target, lockFolder)
+			if v.Type == mount.TypeVolume && !isInternal {
+				m.Mounts = append(m.Mounts, cluster.DataMount{
+					VolumeID: v.Source, Folder: v.Target, ReadOnly: v.ReadOnly,
+				})
 			}
 		}
 
@@ -113,7 +116,8 @@ func (inv inventory) dataMachines(app target.Key) (list []cluster.DataMachine) {
 			m.Runs = true
 		}
 
-		if n := inv.findNode(cmp.Or(m.Node, spec.Labels[labelNode])); n != nil && n.Status.State != swarm.NodeStateReady {
+		n := inv.findNode(cmp.Or(m.Node, spec.Labels[labelNode]))
+		if n != nil && n.Status.State != swarm.NodeStateReady {
 			m.Runs = false
 			m.Unreachable = i18n.Textf("waiting for the node %s, which does not answer", n.name())
 		}
@@ -188,7 +192,9 @@ func (s session) createVolumesOn(ctx context.Context, nodeID string) error {
 	for _, v := range s.volumesOfOneNode() {
 		name := s.volumeName(v)
 		driver := driverFor(s.volumeDriver, name)
-		options := client.VolumeCreateOptions{Name: name, Driver: driver.Name, DriverOpts: driver.Options, Labels: s.labels()}
+		options := client.VolumeCreateOptions{
+			Name: name, Driver: driver.Name, DriverOpts: driver.Options, Labels: s.labels(),
+		}
 		if _, err := c.api.VolumeCreate(ctx, options); err != nil {
 			return err
 		}

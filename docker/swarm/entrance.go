@@ -141,8 +141,10 @@ func (s entranceSession) proxySpec(networkID string, secret *swarm.SecretReferen
 	maps.Copy(labels, traefikLabels(s.serviceName(), s.entrance))
 
 	spec := swarm.ServiceSpec{
-		Annotations:  swarm.Annotations{Name: s.serviceName(), Labels: labels},
-		Mode:         swarm.ServiceMode{Replicated: &swarm.ReplicatedService{Replicas: new(uint64(cluster.ProxyReplicas))}},
+		Annotations: swarm.Annotations{Name: s.serviceName(), Labels: labels},
+		Mode: swarm.ServiceMode{
+			Replicated: &swarm.ReplicatedService{Replicas: new(uint64(cluster.ProxyReplicas))},
+		},
 		EndpointSpec: &swarm.EndpointSpec{Mode: swarm.ResolutionModeDNSRR},
 		UpdateConfig: &swarm.UpdateConfig{Parallelism: 1, Order: swarm.UpdateOrderStartFirst},
 		TaskTemplate: swarm.TaskSpec{
@@ -178,8 +180,11 @@ func (h *Handler) ApplyEntrance(ctx context.Context, e cluster.Entrance) error {
 
 		switch stored := found.Service; {
 		case errdefs.IsNotFound(err):
-			_, err = s.api.ServiceCreate(ctx, client.ServiceCreateOptions{Spec: spec, EncodedRegistryAuth: s.registryAuth()})
-		case err == nil && (stored.Spec.Labels[labelProxySpec] != spec.Labels[labelProxySpec] || replicaCount(stored.Spec) == 0):
+			_, err = s.api.ServiceCreate(ctx, client.ServiceCreateOptions{
+				Spec: spec, EncodedRegistryAuth: s.registryAuth(),
+			})
+		case err == nil && (stored.Spec.Labels[labelProxySpec] != spec.Labels[labelProxySpec] ||
+			replicaCount(stored.Spec) == 0):
 			_, err = s.api.ServiceUpdate(ctx, stored.ID,
 				client.ServiceUpdateOptions{Version: stored.Version, Spec: spec, EncodedRegistryAuth: s.registryAuth()})
 		}
@@ -247,14 +252,16 @@ func (h *Handler) RemoveEntrances(ctx context.Context, properties map[string]str
 			}
 
 			for _, service := range services.Items {
-				if _, err := s.api.ServiceRemove(ctx, service.ID, client.ServiceRemoveOptions{}); ignoreMissing(err) != nil {
+				_, err := s.api.ServiceRemove(ctx, service.ID, client.ServiceRemoveOptions{})
+				if ignoreMissing(err) != nil {
 					return err
 				}
 			}
 
 			secrets, err := s.api.SecretList(ctx, client.SecretListOptions{Filters: filters})
 			for _, secret := range secrets.Items {
-				if _, err := s.api.SecretRemove(ctx, secret.ID, client.SecretRemoveOptions{}); ignoreMissing(err) != nil {
+				_, err := s.api.SecretRemove(ctx, secret.ID, client.SecretRemoveOptions{})
+				if ignoreMissing(err) != nil {
 					return err
 				}
 			}

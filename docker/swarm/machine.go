@@ -92,7 +92,9 @@ func (s session) createService(ctx context.Context) (id string, err error) {
 		return "", err
 	}
 
-	made, err := s.api.ServiceCreate(ctx, client.ServiceCreateOptions{Spec: spec, EncodedRegistryAuth: s.registryAuth()})
+	made, err := s.api.ServiceCreate(ctx, client.ServiceCreateOptions{
+		Spec: spec, EncodedRegistryAuth: s.registryAuth(),
+	})
 
 	return made.ID, err
 }

@@ -12,8 +12,8 @@ import (
 )
 
 // A swarm only spreads the tasks of one service, and each machine is a service of its own. So a new machine gets
-// constraints that keep it off the nodes of its replicas. They are removed once it runs, so that it can move to any node.
-// That does not restart its task (IsTaskDirty in SwarmKit).
+// constraints that keep it off the nodes of its replicas. They are removed once it runs, so that it can move to any
+// node. That does not restart its task (IsTaskDirty in SwarmKit).
 
 const (
 	// labelReplicas is the same for the services whose tasks should not share a node.
@@ -84,7 +84,9 @@ func liftAvoidance(ctx context.Context, s session) error {
 	}
 
 	placement.Constraints = slices.DeleteFunc(placement.Constraints, isOurs)
-	_, err = s.api.ServiceUpdate(ctx, service.ID, client.ServiceUpdateOptions{Version: service.Version, Spec: service.Spec})
+	_, err = s.api.ServiceUpdate(ctx, service.ID, client.ServiceUpdateOptions{
+		Version: service.Version, Spec: service.Spec,
+	})
 
 	return err
 }

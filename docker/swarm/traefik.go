@@ -38,7 +38,8 @@ type traefik struct {
 }
 
 // resolverPattern matches an argument or a variable that configures a certificate resolver.
-var resolverPattern = regexp.MustCompile(`(?i)^(?:--certificatesresolvers\.([^.=]+)\.|TRAEFIK_CERTIFICATESRESOLVERS_([^_=]+)_)`)
+var resolverPattern = regexp.MustCompile(
+	`(?i)^(?:--certificatesresolvers\.([^.=]+)\.|TRAEFIK_CERTIFICATESRESOLVERS_([^_=]+)_)`)
 
 // isTraefikImage reports whether an image is Traefik, from any registry.
 func isTraefikImage(image string) bool {
@@ -152,7 +153,8 @@ func reviewTraefik(e cluster.Entrance, t traefik, overlays, ofTraefik []string) 
 	case resolver == "":
 		warn("unless Traefik has a certificate for %s, browsers will refuse it; set %s in the target",
 			strings.Join(e.Names, ", "), targetkeys.TraefikResolver)
-	case t.resolvers != nil && !slices.ContainsFunc(t.resolvers, func(r string) bool { return strings.EqualFold(r, resolver) }):
+	case t.resolvers != nil &&
+		!slices.ContainsFunc(t.resolvers, func(r string) bool { return strings.EqualFold(r, resolver) }):
 		block("Traefik has no certificate resolver %s; set %s in the target to one of: %s",
 			resolver, targetkeys.TraefikResolver, strings.Join(t.resolvers, ", "))
 	}
@@ -176,14 +178,15 @@ func (s entranceSession) reviewOtherRouters(services []swarm.Service, r *cluster
 		for _, name := range s.entrance.Names {
 			if hasRouterFor(service.Spec.Labels, name) {
 				r.Blockers = append(r.Blockers,
-					i18n.Textf("the service %s already has %s; remove it, or choose another domain", service.Spec.Name, name))
+					i18n.Textf(
+						"the service %s already has %s; remove it, or choose another domain", service.Spec.Name, name))
 			}
 		}
 	}
 
 	if !exists {
-		r.Notes = append(r.Notes, i18n.Textf("the swarm gets the service %s, with %d replicas of the proxy and the labels "+
-			"for Traefik", s.serviceName(), cluster.ProxyReplicas))
+		r.Notes = append(r.Notes, i18n.Textf("the swarm gets the service %s, with %d replicas of the proxy and "+
+			"the labels for Traefik", s.serviceName(), cluster.ProxyReplicas))
 	}
 }
 
@@ -215,7 +218,9 @@ func (h *Handler) Certificates(ctx context.Context, e cluster.Entrance) (list []
 
 	for _, name := range e.Names {
 		if chain, isReached := presentedCertificate(ctx, state.Addresses[0], name); isReached {
-			list = append(list, cluster.StoredCertificate{Name: name, Chain: chain, IsRenewed: isRenewed, Advice: advice})
+			list = append(list, cluster.StoredCertificate{
+				Name: name, Chain: chain, IsRenewed: isRenewed, Advice: advice,
+			})
 		}
 	}
 
@@ -258,7 +263,8 @@ func (s session) proposeEntrance(ctx context.Context, answers target.Answers, p 
 	if t.service == "" {
 		p.Lacks = append(p.Lacks, lacksTraefik)
 	} else if resolver == "" {
-		p.Lacks = append(p.Lacks, "no certificate resolver is chosen, so Traefik must already have a certificate for the domain")
+		p.Lacks = append(
+			p.Lacks, "no certificate resolver is chosen, so Traefik must already have a certificate for the domain")
 	}
 
 	return nil

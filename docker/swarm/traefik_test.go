@@ -59,14 +59,18 @@ func TestTraefikIsFoundByItsImage(t *testing.T) {
 		s.Spec.TaskTemplate.Networks = []swarm.NetworkAttachmentConfig{{Target: "network-of-" + id}}
 		s.Spec.TaskTemplate.ContainerSpec = &swarm.ContainerSpec{
 			Image: image,
-			Args:  []string{"--certificatesResolvers.le.acme.email=a@example.org", "--certificatesresolvers.le.acme.storage=/a"},
-			Env:   []string{"TRAEFIK_CERTIFICATESRESOLVERS_DNS_ACME_EMAIL=a@example.org"},
+			Args: []string{
+				"--certificatesResolvers.le.acme.email=a@example.org", "--certificatesresolvers.le.acme.storage=/a",
+			},
+			Env: []string{"TRAEFIK_CERTIFICATESRESOLVERS_DNS_ACME_EMAIL=a@example.org"},
 		}
 
 		return s
 	}
 
-	services := []swarm.Service{withImage("demo", "traefik/whoami"), withImage("edge", "example.org:5000/traefik:v3@sha256:0")}
+	services := []swarm.Service{
+		withImage("demo", "traefik/whoami"), withImage("edge", "example.org:5000/traefik:v3@sha256:0"),
+	}
 	tasks := []swarm.Task{{
 		ServiceID: "edge", NodeID: "id-b",
 		DesiredState: swarm.TaskStateRunning, Status: swarm.TaskStatus{State: swarm.TaskStateRunning},

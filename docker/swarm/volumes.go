@@ -281,7 +281,8 @@ func (s settings) isOnlyOfOtherMachines(record string) bool {
 	labels := s.records[record].Spec.Labels
 	isWanted := slices.ContainsFunc(s.Volumes, func(v cluster.Volume) bool { return s.volumeName(v) == record })
 
-	return labels[labelVolumePath] == cluster.ApplicationPath && s.VolumeUsers[labels[labelVolumeName]] != nil && !isWanted
+	return labels[labelVolumePath] == cluster.ApplicationPath &&
+		s.VolumeUsers[labels[labelVolumeName]] != nil && !isWanted
 }
 
 // volumeID returns NAME@NODE, because docker volume ls shows a volume on its node only. A volume that reaches all nodes

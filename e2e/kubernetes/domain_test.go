@@ -60,7 +60,9 @@ func TestNodePort(t *testing.T) {
 			var pods struct{ Items []kubeapi.Pod }
 			must(t, json.Unmarshal(s.Do(t, "GET", s.path("/pods"), ""), &pods))
 
-			web := slices.DeleteFunc(pods.Items, func(p kubeapi.Pod) bool { return !strings.HasPrefix(p.Name, "pages-web") })
+			web := slices.DeleteFunc(pods.Items, func(p kubeapi.Pod) bool {
+				return !strings.HasPrefix(p.Name, "pages-web")
+			})
 			return len(web) == 1 && web[0].Runs() && web[0].Condition("Ready").Status == "False"
 		})
 	})

@@ -123,8 +123,8 @@ type MoveExport struct {
 type MoveImport struct {
 	Body
 	ID string `json:"id"`
-	// LeaveBehind accepts that a cluster keeps no files outside of named volumes. Otherwise such files are reported with
-	// the code loses_data.
+	// LeaveBehind accepts that a cluster keeps no files outside of named volumes. Otherwise such files are reported
+	// with the code loses_data.
 	LeaveBehind bool `json:"leaveBehind,omitempty"`
 }
 

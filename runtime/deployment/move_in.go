@@ -166,7 +166,8 @@ func (a Arrival) Import(ctx context.Context, q api.MoveImport) (result api.MoveC
 			return err
 		}
 
-		sent, copied, err := a.Receiver.Receive(ctx, installedData{Handle: a.Handle, leaveBehind: q.LeaveBehind}, q.Content)
+		sent, copied, err := a.Receiver.Receive(
+			ctx, installedData{Handle: a.Handle, leaveBehind: q.LeaveBehind}, q.Content)
 		if err != nil {
 			return err
 		}

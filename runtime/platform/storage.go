@@ -59,8 +59,8 @@ func WritableVolumes(properties map[string]string) []image.Volume {
 // It is not a setting of a container, so a change replaces nothing.
 const volumeUsersPrefix = "model.volume-users."
 
-// AddVolumeUsers adds to the properties of a machine which machines of an application mount each named volume. A cluster
-// needs that to place them.
+// AddVolumeUsers adds to the properties of a machine which machines of an application mount each named volume. A
+// cluster needs that to place them.
 func AddVolumeUsers(properties map[string]string, t *template.Template) {
 	users := map[string][]string{}
 	for m := range Machines(t.App) {

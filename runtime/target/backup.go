@@ -71,7 +71,8 @@ func (e *UnkeptError) Error() string { return e.Words().String() }
 // Words returns the reason for users.
 func (e *UnkeptError) Words() i18n.Text {
 	return i18n.Textf("a cluster only keeps files in named volumes, and these are in none: %s; to keep them, first "+
-		"give their folder a volume on one server or in the lab, as with roboconf init --keep FOLDER", i18n.Join("; ", e.Files...))
+		"give their folder a volume on one server or in the lab, as with roboconf init --keep FOLDER",
+		i18n.Join("; ", e.Files...))
 }
 
 // StageScript is a script with its arguments. In and Out may be nil.

@@ -27,7 +27,8 @@ func TestTheNodeOfASharedVolumeIsAWeakPoint(t *testing.T) {
 	} {
 		mount := fmt.Sprintf("image = shop\nvolumes = %s:/%[1]s\n", c.volume)
 		s := shop(t, Options{},
-			edit{"graph/Web/recipe.properties", "run = web\n", mount}, edit{"graph/Worker/recipe.properties", "run = work\n", mount},
+			edit{"graph/Web/recipe.properties", "run = web\n", mount},
+			edit{"graph/Worker/recipe.properties", "run = work\n", mount},
 			edit{".roboconf/targets/prod.properties", "", "id = prod\nhandler = kubernetes\n" + c.keys},
 			edit{prod, "", "target = prod"})
 

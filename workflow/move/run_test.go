@@ -418,7 +418,9 @@ func TestAnOutdatedStepIsHarmless(t *testing.T) {
 				w := killed()
 				f, _ := w.Observe(t.Context())
 
-				done := move.Done{move.Check: true, move.Prepare: true, move.Rehearse: true, move.Start: w.new.isRunning}
+				done := move.Done{
+					move.Check: true, move.Prepare: true, move.Rehearse: true, move.Start: w.new.isRunning,
+				}
 				delayed, other := move.Next(f, done), w.undo
 				if undoes {
 					delayed, other = move.Back(f, move.Done{}), w.run

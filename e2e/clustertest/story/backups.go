@@ -131,7 +131,8 @@ func pushVaultImages(t *testing.T, bed *clustertest.Bed) {
 	for _, image := range []docker.Image{
 		docker.ServerImage(), base.With([]string{"postgresql"}), base.With([]string{"redis-server"}),
 	} {
-		if err := bed.Push(t.Context(), image.Tag, vaultRegistry+"/"+strings.ReplaceAll(image.Tag, "/", "-")); err != nil {
+		pushed := vaultRegistry + "/" + strings.ReplaceAll(image.Tag, "/", "-")
+		if err := bed.Push(t.Context(), image.Tag, pushed); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -35,8 +35,8 @@ func startSFTP(t *testing.T) sftpServer {
 	s.hostKey = string(ssh.MarshalAuthorizedKey(hosttest.WriteKey(t, filepath.Join(dir, "host")).PublicKey()))
 	clitest.Write(t, filepath.Join(home, ".ssh", "authorized_keys"),
 		string(ssh.MarshalAuthorizedKey(hosttest.WriteKey(t, s.userKeyFile).PublicKey())))
-	clitest.Write(t, filepath.Join(dir, "config"), fmt.Sprintf("HostKey %s/host\nAuthorizedKeysFile %s/.ssh/authorized_keys\n"+
-		"StrictModes no\nUsePAM no\nPasswordAuthentication no\nDisableForwarding yes\n"+
+	clitest.Write(t, filepath.Join(dir, "config"), fmt.Sprintf("HostKey %s/host\nAuthorizedKeysFile "+
+		"%s/.ssh/authorized_keys\nStrictModes no\nUsePAM no\nPasswordAuthentication no\nDisableForwarding yes\n"+
 		"Subsystem sftp internal-sftp\nForceCommand internal-sftp -d %[2]s\n", dir, home))
 
 	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})

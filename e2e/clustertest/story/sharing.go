@@ -30,7 +30,8 @@ const (
 var uploadsProject = map[string]string{
 	"web/Dockerfile": `FROM scratch
 COPY busybox /bin/busybox
-RUN ["/bin/busybox", "sh", "-c", "busybox --install -s /bin && mkdir -p /app/uploads /app/logs && echo seed >/app/uploads/starts && chown -R 1000 /app"]
+RUN ["/bin/busybox", "--install", "-s", "/bin"]
+RUN mkdir -p /app/uploads /app/logs && echo seed >/app/uploads/starts && chown -R 1000 /app
 USER 1000
 WORKDIR /app
 VOLUME /app/logs

@@ -52,8 +52,8 @@ func NewUser(t testing.TB, bed *clustertest.Bed, dir string, env ...string) *Use
 	return &User{Dir: dir, bed: bed, Program: e2e.Program(t, "roboconf"), env: env}
 }
 
-// AddEnvironment runs roboconf env add, and returns its output. At the end of the test, it destroys whatever is still deployed to the
-// environment, after logging the status and the logs if the test has failed.
+// AddEnvironment runs roboconf env add, and returns its output. At the end of the test, it destroys whatever is still
+// deployed to the environment, after logging the status and the logs if the test has failed.
 func (u *User) AddEnvironment(t testing.TB, flags ...string) (output string) {
 	t.Helper()
 

@@ -111,7 +111,8 @@ var kubernetes = Handler{
 			Name:    BackupSpace,
 			Type:    Size,
 			Example: "50",
-			Does:    "The size of a temporary volume for the copy that a backup or a restore makes, in GB. Without it, the node's disk.",
+			Does: "The size of a temporary volume for the copy that a backup or a restore makes, in GB. Without " +
+				"it, the node's disk.",
 		},
 		{Name: "kubernetes.manager.memory", Default: "512m", Does: "The memory of the manager's pod."},
 		{
@@ -155,7 +156,8 @@ func checkKubernetes(c *checker) {
 	}
 
 	objects := []string{
-		"kubernetes.storage-class", "kubernetes.manager.storage-class", "kubernetes.pull-secret", IngressClass, TLSSecret,
+		"kubernetes.storage-class", "kubernetes.manager.storage-class", "kubernetes.pull-secret",
+		IngressClass, TLSSecret,
 		"kubernetes.shared-storage-class",
 	}
 	for _, key := range objects {

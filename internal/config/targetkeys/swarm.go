@@ -118,7 +118,8 @@ func checkSwarm(c *checker) {
 
 	// Without a device, each node would have a folder of its own.
 	if c.value("swarm.shared-volume.driver") == "local" {
-		c.requireKeys([]string{"swarm.shared-volume.option.device"}, diag.Say("the driver local needs it to share files"))
+		c.requireKeys(
+			[]string{"swarm.shared-volume.option.device"}, diag.Say("the driver local needs it to share files"))
 	}
 
 	for _, key := range []string{"swarm.volume.option.device", "swarm.shared-volume.option.device"} {

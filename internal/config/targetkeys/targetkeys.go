@@ -311,7 +311,8 @@ var Environment = append([]Key{
 	{
 		Name:    "moving-from",
 		Example: "ENVIRONMENT",
-		Does:    "While a move is unfinished: the environment for the old place. `env move` writes and removes this line.",
+		Does: "While a move is unfinished: the environment for the old place. " +
+			"`env move` writes and removes this line.",
 	},
 	{
 		Name:    "manager.programs",

@@ -550,10 +550,13 @@ var mayReach = []importRule{
 		runtime/target/cluster runtime/target/userdata runtime/platform/cluster/stage`},
 	{"runtime/platform/cluster/stage", "it copies data through any engine of a cluster", platformTypes + `
 		runtime/agentd/pid1 runtime/target/cluster runtime/target/staging`},
-	{"runtime/platform/cluster/proxylink", "it runs in the proxy of a cluster, and knows no engine", platformTypes + acme +
-		sockets + `
+	{
+		"runtime/platform/cluster/proxylink", "it runs in the proxy of a cluster, and knows no engine",
+		platformTypes + acme +
+			sockets + `
 		internal/proxy runtime/platform/container/front runtime/platform/join runtime/target/cloud
-		runtime/target/cluster runtime/target/userdata runtime/agentd/pid1 github.com/klauspost/compress/...`},
+		runtime/target/cluster runtime/target/userdata runtime/agentd/pid1 github.com/klauspost/compress/...`,
+	},
 	{"runtime/platform/container", "it adapts the container engine", platformTypes + engine + acme + sockets + `
 		docker/... runtime/platform/container/proxysite runtime/platform/container/front
 		runtime/platform/container/proxyd`},

@@ -82,7 +82,8 @@ func TestVolumeIsFilledOnce(t *testing.T) {
 func TestAnEmptyVolumeIsFilledInPlaceByItsNextUser(t *testing.T) {
 	image := t.TempDir()
 	data := filepath.Join(t.TempDir(), "data")
-	if err := errors.Join(os.WriteFile(filepath.Join(image, "seed"), nil, 0o600), Volume{Copy: data}.fill()); err != nil {
+	seed := filepath.Join(image, "seed")
+	if err := errors.Join(os.WriteFile(seed, nil, 0o600), Volume{Copy: data}.fill()); err != nil {
 		t.Fatal(err)
 	}
 

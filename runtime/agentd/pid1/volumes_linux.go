@@ -66,8 +66,8 @@ func fillAll(list string) error {
 // fill copies the folder to the volume with its owners and modes, if the volume is empty. Like Docker, it does that for
 // each container, because the first user of a shared volume may have nothing to put there.
 //
-// Other containers may have mounted the volume already, so its folder is never replaced. The files are copied beside it,
-// and moved into it once they are complete. A later call finishes an interrupted move.
+// Other containers may have mounted the volume already, so its folder is never replaced. The files are copied beside
+// it, and moved into it once they are complete. A later call finishes an interrupted move.
 func (v Volume) fill() error {
 	// NFS only locks files that are open for writing (flock(2)).
 	if lock, err := os.OpenFile(v.Copy+".lock", os.O_WRONLY|os.O_CREATE, 0o600); err == nil { // The disk may be full.

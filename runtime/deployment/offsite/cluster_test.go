@@ -23,7 +23,9 @@ func TestAClusterRefusesAFolder(t *testing.T) {
 type stageOfVolumes struct{ target.Stage }
 
 func (stageOfVolumes) CheckInstall(_ context.Context, parts []target.BackupPart) error {
-	unkept := slices.DeleteFunc(slices.Clone(parts), func(p target.BackupPart) bool { return p.Kind == target.BackupVolume })
+	unkept := slices.DeleteFunc(slices.Clone(parts), func(p target.BackupPart) bool {
+		return p.Kind == target.BackupVolume
+	})
 	if len(unkept) == 0 {
 		return nil
 	}
@@ -32,7 +34,9 @@ func (stageOfVolumes) CheckInstall(_ context.Context, parts []target.BackupPart)
 
 func TestOnlyAPartialRestoreDropsFiles(t *testing.T) {
 	volume := target.BackupPart{Kind: target.BackupVolume}
-	b := stagedBackup{stage: stageOfVolumes{}, data: Manifest{Parts: []target.BackupPart{{Kind: target.BackupWritten}, volume}}}
+	b := stagedBackup{
+		stage: stageOfVolumes{}, data: Manifest{Parts: []target.BackupPart{{Kind: target.BackupWritten}, volume}},
+	}
 
 	_, err := b.checkInstall(t.Context(), false)
 	if _, isUnkept := errors.AsType[*target.UnkeptError](err); !isUnkept || len(b.data.Parts) != 2 {

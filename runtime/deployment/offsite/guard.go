@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Guard wraps the handler of one server or a cluster. It records the volumes of each new machine, and creates no machine whose data
-// are gone. A check in the plan is not enough, because repairs have no plan.
+// Guard wraps the handler of one server or a cluster. It records the volumes of each new machine, and creates no
+// machine whose data are gone. A check in the plan is not enough, because repairs have no plan.
 type Guard struct {
 	target.Handler
 	// Volumes finds the volumes that exist.

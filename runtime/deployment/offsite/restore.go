@@ -100,8 +100,8 @@ func (d Data) verifyStage(ctx context.Context, stage target.Stage) (b stagedBack
 	return b, nil
 }
 
-// checkInstall returns an error if the stage would refuse the backup. If partial is set, it removes the parts that have no
-// place instead, and names their files.
+// checkInstall returns an error if the stage would refuse the backup. If partial is set, it removes the parts that have
+// no place instead, and names their files.
 func (b *stagedBackup) checkInstall(ctx context.Context, partial bool) (leftOut []i18n.Text, _ error) {
 	checker, ok := b.stage.(target.InstallChecker)
 	if !ok {
@@ -117,7 +117,9 @@ func (b *stagedBackup) checkInstall(ctx context.Context, partial bool) (leftOut 
 		return nil, i18n.Errorf("%w; to restore without them, add --partial", err)
 	}
 
-	b.data.Parts = slices.DeleteFunc(b.data.Parts, func(p target.BackupPart) bool { return slices.Contains(unkept.Parts, p) })
+	b.data.Parts = slices.DeleteFunc(b.data.Parts, func(p target.BackupPart) bool {
+		return slices.Contains(unkept.Parts, p)
+	})
 	return unkept.Files, checker.CheckInstall(ctx, b.data.Parts)
 }
 

@@ -76,7 +76,8 @@ func (a Application) checkCluster(d Draft, ownAnswers target.Answers) error {
 	}
 
 	if strings.HasPrefix(ownAnswers[TopicBackup], "/") {
-		return a.mistake(TopicBackup, "a cluster has no folder that outlives it; write sftp://USER@HOST/DIR or s3://HOST/BUCKET")
+		return a.mistake(
+			TopicBackup, "a cluster has no folder that outlives it; write sftp://USER@HOST/DIR or s3://HOST/BUCKET")
 	}
 
 	if d.isMove { // The environment keeps its domain and its backups.

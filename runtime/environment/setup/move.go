@@ -61,7 +61,8 @@ func (a Application) MoveDraft(name string, kind Kind) (Draft, target.Answers, e
 
 	switch {
 	case !slices.Contains(MoveKinds(), kind):
-		return Draft{}, nil, a.errorf("an environment can move to a single server or a cluster, but not to %s", kind.Name)
+		return Draft{}, nil, a.errorf(
+			"an environment can move to a single server or a cluster, but not to %s", kind.Name)
 	case e.Move.DeployedAs != "":
 		return Draft{}, nil, a.errorf("%s is the old place of %s, and cannot be moved again", name, e.Move.DeployedAs)
 	case !e.OneServer() && !target.InCluster(e.Target):
@@ -178,7 +179,8 @@ func (a Application) isUsed(file string) bool {
 // oldPlaceText returns the file for the old place: a first paragraph, then the file of the environment as it was.
 func (a Application) oldPlaceText(name, current string) string {
 	t := &propertiesBuilder{lang: a.Language}
-	t.comment("The place where %s ran before it was moved. Remove it with roboconf destroy and roboconf env remove.", name)
+	t.comment(
+		"The place where %s ran before it was moved. Remove it with roboconf destroy and roboconf env remove.", name)
 	t.set(config.KeyDeployedAs, name)
 
 	return t.String() + "\n" + current
@@ -189,7 +191,8 @@ func (a Application) movedText(current string, p MovePlan) string {
 	place := properties.Parse(a.environmentText(p.draft, p.targetName))
 	oldTarget := properties.Parse(current).Value(config.KeyTarget)
 
-	text := strings.ReplaceAll(current, config.Path(config.Targets, oldTarget), config.Path(config.Targets, p.targetName))
+	text := strings.ReplaceAll(
+		current, config.Path(config.Targets, oldTarget), config.Path(config.Targets, p.targetName))
 	text = properties.Set(text, config.KeyTarget, p.targetName)
 	text = withoutLines(text, func(key string) bool {
 		return slices.Contains(placeKeys, key) || strings.HasPrefix(key, config.KeyTarget+".")

@@ -55,14 +55,16 @@ func Topics() []Topic {
 		{target.TopicPublicNetwork, "Public network", "the network that gives machines their public addresses"},
 		{target.TopicHosts, "Hosts", "the hosts as for ssh, separated by commas: one server, or one for each machine"},
 		{target.TopicPublish, "Publish", "how a cluster opens the ports of the model to the outside"},
-		{target.TopicSharedStorage, "Shared storage", "a storage class with ReadWriteMany, for folders that services share"},
+		{target.TopicSharedStorage, "Shared storage", "a storage class with ReadWriteMany, for folders that " +
+			"services share"},
 		{TopicRegistry, "Registry", "where a cluster gets the built images, such as registry.example.org/team"},
 		{TopicLayout, "Layout", "one-server or machine-each"},
 		{TopicDomain, "Domain", "a name such as shop.example.org, for HTTPS on one server or in a cluster"},
 		{target.TopicIngress, "Ingress", "the ingress class on Kubernetes, or the network of Traefik in a swarm"},
 		{target.TopicTLSSecret, "TLS secret", "the Secret of the namespace with the certificate for the domain"},
 		{target.TopicIssuer, "Issuer", "the issuer of cert-manager, or the certificate resolver of Traefik in a swarm"},
-		{TopicBackup, "Backups", "sftp://USER@HOST/DIR, s3://HOST/BUCKET or, on one server, /DIR: where the backups go"},
+		{TopicBackup, "Backups", "sftp://USER@HOST/DIR, s3://HOST/BUCKET or, on one server, /DIR: where the " +
+			"backups go"},
 		{TopicAllow, "Open to", "the addresses and networks that reach SSH and the published ports"},
 		{TopicExpires, "Ends after", "when the machines are removed, from the first deployment on: 8h, 14d or never"},
 		{TopicManager, "Manager", "where the manager runs: local, or ssh://USER@HOST for a host that stays on"},

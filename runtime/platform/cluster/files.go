@@ -65,7 +65,9 @@ func (p *provider) lacksContainer(ctx context.Context, machine target.Spec) bool
 // withTarget returns the spec of an existing machine with the properties of its target.
 func (p *provider) withTarget(machine target.Spec) (target.Spec, error) {
 	k := machine.Key
-	return p.specOf(k.App, manager.Status{Path: k.Scope, Gen: k.Gen, Component: machine.Component, MachineID: machine.ID})
+	return p.specOf(k.App, manager.Status{
+		Path: k.Scope, Gen: k.Gen, Component: machine.Component, MachineID: machine.ID,
+	})
 }
 
 // askAgent runs the agent of a machine that runs an image, and decodes what it prints into answer. It returns

@@ -125,7 +125,8 @@ func (all *proxies) describe(ctx context.Context, app string) (cluster.Proxy, er
 	pass := all.passFor(app)
 	settings, _ := json.Marshal(pass) // Strings can always be encoded.
 	proxy := cluster.Proxy{
-		Command:  cluster.ProxyCommand(pass.Address, strings.Join(digests, " "), proxylink.Argument, cluster.SettingsFile),
+		Command: cluster.ProxyCommand(
+			pass.Address, strings.Join(digests, " "), proxylink.Argument, cluster.SettingsFile),
 		Settings: string(settings),
 	}
 

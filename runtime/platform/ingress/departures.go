@@ -138,7 +138,8 @@ func (r *Router) endMoves(backends map[string][]Backend, now time.Time) {
 }
 
 // hasSettled reports whether some backends and all that they need have been calm for rejoinDelay. The replicas of an
-// importer restart in turn for a new address, so a single one that is back is not enough. The caller must hold the lock.
+// importer restart in turn for a new address, so a single one that is back is not enough. The caller must hold the
+// lock.
 func (r *Router) hasSettled(backends []Backend, now time.Time) bool {
 	isUnsettled := func(a Activity) bool { return a.IsChanging || r.isAway(a) || now.Sub(a.Started) < rejoinDelay }
 

@@ -39,7 +39,8 @@ func (s Settings) PortNotes(t *template.Template, server string) (lines []planli
 
 	web := WebMachines(t)
 	if paths := slices.Sorted(maps.Keys(web)); paths != nil && s.InCluster {
-		add("public: %s leads to port %d of %s, through the ingress controller", s.URL(server), web[paths[0]], api.Few(paths))
+		add("public: %s leads to port %d of %s, through the ingress controller",
+			s.URL(server), web[paths[0]], api.Few(paths))
 	} else if paths != nil && s.Names == nil && server == "" {
 		add("public: port 80, which leads to port %d of %s; with a domain it has HTTPS", web[paths[0]], api.Few(paths))
 	} else if paths != nil && s.Names == nil {

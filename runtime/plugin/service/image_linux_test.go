@@ -90,7 +90,9 @@ func TestOnlyAReadyImageIsAnnounced(t *testing.T) {
 			m := newMachine(t, model.Policy{Image: true, Run: model.RunImage}, nil)
 			port := m.freePort()
 
-			p := program.Program{Args: c.args, Env: []string{"port=" + strconv.Itoa(port)}, User: strconv.Itoa(os.Getuid())}
+			p := program.Program{
+				Args: c.args, Env: []string{"port=" + strconv.Itoa(port)}, User: strconv.Itoa(os.Getuid()),
+			}
 			if c.isWeb {
 				p.Web = &program.Web{Port: uint16(port), Path: "/", Host: "localhost"}
 			} else {

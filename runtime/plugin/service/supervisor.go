@@ -58,7 +58,8 @@ type Options struct {
 	Console string
 	// Post gets the events. It must not block.
 	Post func(fsm.Event)
-	// BeforeReady is called when the program of an image has become ready, and delays the report of that. It may be nil.
+	// BeforeReady is called when the program of an image has become ready, and delays the report of that. It may be
+	// nil.
 	BeforeReady func(context.Context)
 	// Online reports whether output can be sent. While it cannot, the output waits in its file.
 	Online func() bool

@@ -98,7 +98,9 @@ func claimMounts(pod kubeapi.PodSpec) (list []cluster.DataMount) {
 	for _, m := range containerOf(pod).VolumeMounts {
 		for _, v := range pod.Volumes {
 			if v.Name == m.Name && v.Claim.ClaimName != "" {
-				list = append(list, cluster.DataMount{VolumeID: v.Claim.ClaimName, Folder: m.MountPath, ReadOnly: m.ReadOnly})
+				list = append(list, cluster.DataMount{
+					VolumeID: v.Claim.ClaimName, Folder: m.MountPath, ReadOnly: m.ReadOnly,
+				})
 			}
 		}
 	}

@@ -282,7 +282,9 @@ func (h *Handler) RemoveEntrances(ctx context.Context, properties map[string]str
 }
 
 // deleteEntrances requests the removal of the selected objects of entrances, and returns those that it has found.
-func deleteEntrances(ctx context.Context, c *kubeapi.Client, selector kubeapi.Selector) (found []kubeapi.Object, _ error) {
+func deleteEntrances(
+	ctx context.Context, c *kubeapi.Client, selector kubeapi.Selector,
+) (found []kubeapi.Object, _ error) {
 	for _, kind := range []leftoverKind{
 		newLeftoverKind[kubeapi.Ingress](""), newLeftoverKind[kubeapi.Deployment](""),
 		newLeftoverKind[kubeapi.Service](""), newLeftoverKind[kubeapi.Secret](""), newLeftoverKind[kubeapi.Pod](""),

@@ -110,7 +110,9 @@ func TestReviewOfClassesAndIssuers(t *testing.T) {
 		want       string
 	}{
 		"classes are not visible": {key: targetkeys.IngressClass, value: "nginx"},
-		"no controller":           {found: equipment{knowsClasses: true}, want: "refused: the cluster has no ingress controller"},
+		"no controller": {
+			found: equipment{knowsClasses: true}, want: "refused: the cluster has no ingress controller",
+		},
 		"a controller without a class": {
 			equipment{knowsClasses: true}, targetkeys.IngressAnnotationPrefix + "kubernetes.io/ingress.class", "gce", "",
 		},

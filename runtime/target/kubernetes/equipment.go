@@ -58,7 +58,8 @@ func readEquipment(ctx context.Context, c *kubeapi.Client) (found equipment, err
 }
 
 // lacksController is what a plan and env add say about a cluster without an ingress class.
-const lacksController i18n.Text = "the cluster has no ingress controller, which a domain needs; install one, such as Traefik"
+const lacksController i18n.Text = "the cluster has no ingress controller, which a domain needs; install one, such " +
+	"as Traefik"
 
 const lacksSharedStorage i18n.Text = "no storage class is known to support ReadWriteMany, so services that share a " +
 	"folder run on one node"

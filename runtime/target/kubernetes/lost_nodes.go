@@ -16,7 +16,8 @@ import (
 func (h *Handler) FreeLostPods(
 	ctx context.Context, properties map[string]string, domain string,
 ) (freed []target.Key, err error) {
-	err = h.withClient("free the pods of lost nodes", target.Spec{Properties: properties}, func(c *kubeapi.Client) error {
+	place := target.Spec{Properties: properties}
+	err = h.withClient("free the pods of lost nodes", place, func(c *kubeapi.Client) error {
 		pods, err := kubeapi.List[kubeapi.Pod](ctx, c, domainSelector(domain))
 		if err != nil {
 			return err

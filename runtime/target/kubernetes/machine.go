@@ -32,7 +32,9 @@ func (h *Handler) withStatefulSet(
 			return err
 		}
 		if set == nil {
-			return &target.Error{Class: target.NotFound, Err: i18n.Errorf("the StatefulSet %s is gone", statefulSetName(s))}
+			return &target.Error{
+				Class: target.NotFound, Err: i18n.Errorf("the StatefulSet %s is gone", statefulSetName(s)),
+			}
 		}
 
 		return run(c, set)

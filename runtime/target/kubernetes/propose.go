@@ -117,7 +117,8 @@ func proposeEntrance(ctx context.Context, c *kubeapi.Client, answers target.Answ
 	switch issuer := p.Offer(target.TopicIssuer, targetkeys.TLSIssuer, answers, found.issuers); {
 	case secret != "" || issuer != "":
 	case found.hasCertManager:
-		p.Lacks = append(p.Lacks, "no issuer of cert-manager was found, and no Secret with a certificate for the domain")
+		p.Lacks = append(
+			p.Lacks, "no issuer of cert-manager was found, and no Secret with a certificate for the domain")
 	default:
 		p.Lacks = append(p.Lacks, "the cluster has no cert-manager, and no Secret with a certificate for the domain")
 	}

@@ -95,7 +95,8 @@ func TestSharedStorageOnlyTakesPlainFiles(t *testing.T) {
 
 	var got []string
 	for _, claim := range n.claims {
-		got = append(got, fmt.Sprint(describeClaim(&claim).NamedVolume, claim.Spec.AccessModes, claim.Spec.StorageClassName))
+		got = append(
+			got, fmt.Sprint(describeClaim(&claim).NamedVolume, claim.Spec.AccessModes, claim.Spec.StorageClassName))
 	}
 
 	if want := "[{/ uploads} [ReadWriteMany]nfs {/ data} [ReadWriteOnce]disk]"; fmt.Sprint(got) != want {
@@ -116,7 +117,8 @@ func TestTheModeOfAStoredClaimDecides(t *testing.T) {
 
 	group := web.Meta.Labels[labelNodeGroup]
 	terms := worker.Spec.Affinity.PodAffinity.Required
-	if len(n.claims) != 1 || group == "" || len(terms) != 1 || terms[0].LabelSelector.MatchLabels[labelNodeGroup] != group {
+	if len(n.claims) != 1 || group == "" || len(terms) != 1 ||
+		terms[0].LabelSelector.MatchLabels[labelNodeGroup] != group {
 		t.Errorf("%d claims; the first user has the group %q, the second needs %+v", len(n.claims), group, terms)
 	}
 }
@@ -170,8 +172,12 @@ func TestWhoMayShareAClaim(t *testing.T) {
 		"the same with own volume": {withVolumes("/a", 1, "data", own), withVolumes("/a", 2, "data", own), false},
 		"the same with uploads":    {withVolumes("/a", 1, "uploads", nil), withVolumes("/a", 2, "uploads", nil), true},
 		"another deployment":       {withVolumes("/a", 1, "uploads", nil), foreign, false},
-		"a temporary replica":      {withVolumes("/a", 1, "data", own), replica(withVolumes("/s", 2, "data", own)), true},
-		"beside its replica":       {replica(withVolumes("/s", 2, "data", own)), withVolumes("/a", 3, "data", own), true},
+		"a temporary replica": {
+			withVolumes("/a", 1, "data", own), replica(withVolumes("/s", 2, "data", own)), true,
+		},
+		"beside its replica": {
+			replica(withVolumes("/s", 2, "data", own)), withVolumes("/a", 3, "data", own), true,
+		},
 	} {
 		var n namespace
 		n.mustCreate(t, c.first)

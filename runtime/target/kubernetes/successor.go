@@ -30,7 +30,8 @@ func (*Handler) ReplicaSupport() target.ReplicaSupport {
 	return target.ReplicaSupport{Successors: true, SharedPorts: true}
 }
 
-// asLabelled returns the machine that the objects of s are named and labelled as. For a successor, that is its original.
+// asLabelled returns the machine that the objects of s are named and labelled as. For a successor, that is its
+// original.
 func asLabelled(s target.Spec) target.Spec {
 	if cluster.IsSuccessor(s) {
 		s.Key.Scope = s.SurgeOf
@@ -112,8 +113,8 @@ func (b *blueprint) takeOverSuccessor(ctx context.Context, c *kubeapi.Client, se
 	return c.Patch(ctx, set, kubeapi.Change{Annotations: done})
 }
 
-// sendSettings gives the agent of a pod new settings immediately. A failure only costs time, because the kubelet updates
-// the file of the Secret within about a minute (Kubernetes documentation, "Secrets").
+// sendSettings gives the agent of a pod new settings immediately. A failure only costs time, because the kubelet
+// updates the file of the Secret within about a minute (Kubernetes documentation, "Secrets").
 func sendSettings(ctx context.Context, c *kubeapi.Client, set *kubeapi.StatefulSet, settings []byte) {
 	ctx, cancel := context.WithTimeout(ctx, handoverTimeout)
 	defer cancel()

@@ -122,7 +122,8 @@ func workerPod(app target.Spec, spec cluster.WorkerSpec) (*kubeapi.Pod, error) {
 	return pod, placeLikeMachines(pod, spec.Machines)
 }
 
-// workerResources returns small requests, so that a worker fits beside the machines. A quota may demand all four values.
+// workerResources returns small requests, so that a worker fits beside the machines. A quota may demand all four
+// values.
 func workerResources(b *blueprint, spec cluster.WorkerSpec) kubeapi.Resources {
 	memory := int64(256 << 20)
 	if spec.IsStage {
@@ -158,7 +159,9 @@ func addWorkerVolumes(pod *kubeapi.PodSpec, b *blueprint, spec cluster.WorkerSpe
 		space.Ephemeral.Template.Spec = kubeapi.ClaimSpec{
 			AccessModes:      []string{readWriteOnce},
 			StorageClassName: b.storageClass,
-			Resources:        kubeapi.Resources{Requests: kubeapi.Quantities{"storage": kubeapi.Bytes(int64(gb) << 30)}},
+			Resources: kubeapi.Resources{
+				Requests: kubeapi.Quantities{"storage": kubeapi.Bytes(int64(gb) << 30)},
+			},
 		}
 	}
 
@@ -240,8 +243,8 @@ func (w *worker) create(ctx context.Context, c *kubeapi.Client) error {
 	}
 }
 
-// removeIfAbandoned deletes a worker that has ended, or whose node is lost. Unlike a machine, a stage is deleted by force
-// there, because it mounts no data, and its name would block all later backups.
+// removeIfAbandoned deletes a worker that has ended, or whose node is lost. Unlike a machine, a stage is deleted by
+// force there, because it mounts no data, and its name would block all later backups.
 func removeIfAbandoned(ctx context.Context, c *kubeapi.Client, pod *kubeapi.Pod) error {
 	isStuck := pod.Deleted() && time.Since(pod.DeletionTimestamp) > workerEndTimeout
 

@@ -37,9 +37,9 @@ func envMoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "move NAME [DIR]",
 		Short: "Move an environment to another server or a cluster",
-		Long: "Moves a running environment to another server or a cluster, with its databases, files, secrets, tokens " +
-			"and certificates. Describe the new place with the flags of roboconf env add. The environment keeps its " +
-			"name and its settings, and the model is not changed.\n\n" +
+		Long: "Moves a running environment to another server or a cluster, with its databases, files, " +
+			"secrets, tokens and certificates. Describe the new place with the flags of roboconf env add. The " +
+			"environment keeps its name and its settings, and the model is not changed.\n\n" +
 			"The data are first copied while the application runs. It is then stopped behind the maintenance page, " +
 			"the last changes are copied, and every file is compared with its original. The old place is closed " +
 			"once the application runs at the new one. At the end, the command prints the DNS records to change.\n\n" +
@@ -48,8 +48,7 @@ func envMoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"writes at the same time. See docs/reference/moving.md.",
 		Example: "  roboconf env move prod --on ssh --hosts me@bigger.example.org\n" +
 			"  roboconf env move prod --on kubernetes --registry registry.example.org/shop\n" +
-			"  roboconf env move prod\n" +
-			"  roboconf env move prod --undo",
+			"  roboconf env move prod\n  roboconf env move prod --undo",
 		Args:              cli.RangeArgs(1, 2),
 		ValidArgsFunction: appdir.CompleteEnvironmentName,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -66,12 +65,14 @@ func envMoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVar(&o.on, "on", "", "the kind of the new place: "+strings.Join(kinds, ", "))
 	flags.BoolVarP(&o.yes, "yes", "y", false, "do not ask, unless the environment is protected")
-	flags.StringVar(&o.confirm, "confirm", "", "confirm with the name of the environment, instead of typing it when asked")
+	flags.StringVar(
+		&o.confirm, "confirm", "", "confirm with the name of the environment, instead of typing it when asked")
 	flags.BoolVarP(&o.dryRun, "dry-run", "n", false, "only show what would happen")
 	flags.BoolVar(&o.password, passwordFlag, false, "read the password from the standard input")
 	flags.BoolVar(&o.leaveDataBehind, "leave-behind", false, "move without the data that no backup would have")
 	flags.BoolVar(&o.undo, "undo", false, "undo an unfinished move")
-	flags.BoolVar(&o.force, "force", false, "with --undo: serve from the old place although the new one does not answer")
+	flags.BoolVar(
+		&o.force, "force", false, "with --undo: serve from the old place although the new one does not answer")
 	cli.CompleteWords(cmd, "on", kinds...)
 
 	for _, t := range setup.Topics() {

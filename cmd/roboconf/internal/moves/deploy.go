@@ -122,7 +122,8 @@ func checkNoLoss(plan api.Plan) error {
 		return nil
 	}
 
-	return i18n.Errorf("the application would not find its data at the new place: %s", i18n.Join("; ", plan.Losses()...))
+	return i18n.Errorf(
+		"the application would not find its data at the new place: %s", i18n.Join("; ", plan.Losses()...))
 }
 
 // start deploys the application at the new place, and waits until every service runs.

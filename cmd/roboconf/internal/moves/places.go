@@ -265,12 +265,12 @@ func (p *places) checkRelease(ctx context.Context, f move.Facts) error {
 	case plan.Same && len(plan.Values) == 0 && !plan.Retargeted:
 		return nil
 	case p.isSwitched():
-		return i18n.Errorf("the files of the project have changed since the move began, and a move deploys no change; " +
-			"return to the deployed ones, for example with git stash")
+		return i18n.Errorf("the files of the project have changed since the move began, and a move deploys no " +
+			"change; return to the deployed ones, for example with git stash")
 	}
 
-	return i18n.Errorf("the files of the project differ from what runs in %s, and a move deploys no change; first run %s",
-		p.name, p.command(p.name, "deploy"))
+	return i18n.Errorf("the files of the project differ from what runs in %s, and a move deploys no change; "+
+		"first run %s", p.name, p.command(p.name, "deploy"))
 }
 
 // switchFiles makes the environment name the new place. The old place is then reached under its new name.

@@ -135,8 +135,8 @@ func (j *job) describeResult(r result) []i18n.Text {
 	lines = append(lines, j.describeAddressChange(r.addresses)...)
 
 	if j.to.Web.Listen != "" {
-		lines = append(lines, i18n.Textf("Your tokens still work, but the manager has a new address; check %s, and log "+
-			"in again.", config.KeyURL))
+		lines = append(lines, i18n.Textf("Your tokens still work, but the manager has a new address; check %s, "+
+			"and log in again.", config.KeyURL))
 	}
 
 	return append(lines,
@@ -155,8 +155,8 @@ func (j *job) describeAddressChange(addresses []string) []i18n.Text {
 	case names == nil:
 		return []i18n.Text{i18n.Textf("The application has a new address; to see it: %s", j.command(j.name, "status"))}
 	case addresses == nil:
-		return []i18n.Text{i18n.Textf("Now point the DNS records of %s at the ingress controller of the cluster. Until "+
-			"then, visitors get the maintenance page.", strings.Join(names, ", "))}
+		return []i18n.Text{i18n.Textf("Now point the DNS records of %s at the ingress controller of the "+
+			"cluster. Until then, visitors get the maintenance page.", strings.Join(names, ", "))}
 	}
 
 	lines := []i18n.Text{"Now replace these DNS records. Until then, visitors get the maintenance page."}

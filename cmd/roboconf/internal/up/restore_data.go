@@ -38,13 +38,11 @@ func RestoreCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Use:   "restore [ID]",
 		Short: "Restore a backup, and start the application with its data",
 		Long: "Restores a backup, by default the latest one, on the server or in the cluster of the environment, and " +
-			"then deploys the files of this folder. A new server or namespace also gets the secrets, tokens and release " +
-			"history. The backup key is read from " + backups.KeyVariable + ", or asked for.\n" +
-			"\n" +
-			"Existing data are only replaced after you have typed the name of the environment (lab for this computer), " +
-			"and after the whole backup has been read. The application is stopped in the meantime.\n" +
-			"\n" +
-			"Exit code: as for deploy.",
+			"then deploys the files of this folder. A new server or namespace also gets the secrets, tokens and " +
+			"release history. The backup key is read from " + backups.KeyVariable + ", or asked for.\n" +
+			"\nExisting data are only replaced after you have typed the name of the environment (lab for this " +
+			"computer), and after the whole backup has been read. The application is stopped in the meantime.\n" +
+			"\nExit code: as for deploy.",
 		Example: "  roboconf backup restore -e prod\n  roboconf backup restore -e prod --into-lab",
 		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

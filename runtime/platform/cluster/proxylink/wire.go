@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// The wire has one JSON object for each request and response. It does not use net/rpc, whose reflection makes the linker
-// keep the unused methods of all packages, which adds a third to the size of the program.
+// The wire has one JSON object for each request and response. It does not use net/rpc, whose reflection makes the
+// linker keep the unused methods of all packages, which adds a third to the size of the program.
 
 // method names a call of the manager.
 type method string
@@ -143,8 +143,8 @@ func call[T any](ctx context.Context, c *client, name method, argument any, time
 	}
 }
 
-// serve answers the requests on a connection, until it fails or has been silent for silenceTimeout. It does not wait for
-// the calls in progress, because a slow visit must not delay the next connection.
+// serve answers the requests on a connection, until it fails or has been silent for silenceTimeout. It does not wait
+// for the calls in progress, because a slow visit must not delay the next connection.
 func serve(conn net.Conn, handle func(request) (any, error)) {
 	responses := &sender{conn: conn}
 

@@ -233,7 +233,8 @@ func (s *stage) copyAtOneMoment(
 		return s.copyToStage(ctx, transfers, staging.Verified)
 	}
 
-	if err := staging.CopyWhileRunning(func() error { return s.copyToStage(ctx, transfers, staging.Running) }); err != nil {
+	copyRunning := func() error { return s.copyToStage(ctx, transfers, staging.Running) }
+	if err := staging.CopyWhileRunning(copyRunning); err != nil {
 		return err
 	}
 

@@ -73,7 +73,8 @@ func (s *stage) refuseUnkept(ctx context.Context, parts []target.BackupPart) err
 // These scripts print the first files in a folder, and in the archives of a folder that may be missing.
 const (
 	listFolderScript   = `find "$1" ! -type d -printf '%P\n' | sed -n '1,100p'`
-	listArchivesScript = `shopt -s nullglob; for archive in "$1"/*; do tar -tPf "$archive"; done | sed '/\/$/d' | sed -n '1,100p'`
+	listArchivesScript = `shopt -s nullglob; for archive in "$1"/*; do tar -tPf "$archive"; done |
+sed '/\/$/d' | sed -n '1,100p'`
 )
 
 // listFiles returns the paths that the first files of a part have on their machine.
@@ -150,7 +151,8 @@ func (s *stage) checkExistingVolumes(ctx context.Context, inv inventory, filling
 	return s.withCopiers(ctx, copiers, func() error {
 		for _, t := range transfers {
 			var capacity int64
-			if err := t.scan(ctx, target.StageScript{Text: capacityScript, Args: []string{t.folder}}, &capacity); err != nil {
+			script := target.StageScript{Text: capacityScript, Args: []string{t.folder}}
+			if err := t.scan(ctx, script, &capacity); err != nil {
 				return err
 			}
 

@@ -149,7 +149,9 @@ apt-get -qq install --no-install-recommends "$@" >/dev/null`
 func (s *stage) startStage(ctx context.Context, o target.StageOptions) (worker, error) {
 	place := s.places[0]
 	start := func(image string) (worker, error) {
-		w, err := s.Engine.StartWorker(ctx, place, cluster.WorkerSpec{Image: image, IsStage: true, Exclusive: o.Exclusive})
+		w, err := s.Engine.StartWorker(ctx, place, cluster.WorkerSpec{
+			Image: image, IsStage: true, Exclusive: o.Exclusive,
+		})
 		return worker{w}, err
 	}
 
@@ -204,7 +206,9 @@ const evictionShare = 10
 // NeedRoom implements target.Stage.
 func (s *stage) NeedRoom(ctx context.Context, bytes int64) error {
 	var used, free int64
-	script := target.StageScript{Text: `df -B1 --output=used,avail "$1" | tail -n 1`, Args: []string{cluster.StageFolder}}
+	script := target.StageScript{
+		Text: `df -B1 --output=used,avail "$1" | tail -n 1`, Args: []string{cluster.StageFolder},
+	}
 	if err := s.scan(ctx, script, &used, &free); err != nil {
 		return err
 	}

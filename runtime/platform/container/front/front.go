@@ -1,7 +1,7 @@
 // Package front forwards the requests of visitors to the machines of their application, on one server or in a cluster.
 //
-// On one server, it follows the files of its sites while it runs, and gets and renews their certificates itself, so no change closes a
-// listener or a connection (ADR 0041, ADR 0054).
+// On one server, it follows the files of its sites while it runs, and gets and renews their certificates itself, so no
+// change closes a listener or a connection (ADR 0041, ADR 0054).
 package front
 
 import (

@@ -186,13 +186,14 @@ func (c countedConn) Close() error {
 	return c.Conn.Close()
 }
 
-// Serve answers the requests of a listener until leaving is canceled. It then keeps answering for endpointDelay, because
-// an ingress controller learns late that a replica is leaving, and finally waits for the requests in progress.
+// Serve answers the requests of a listener until leaving is canceled. It then keeps answering for endpointDelay,
+// because an ingress controller learns late that a replica is leaving, and finally waits for the requests in progress.
 func (in *Inner) Serve(leaving context.Context, listener net.Listener, endpointDelay time.Duration) error {
 	server := &http.Server{
 		Handler:           closeConnectionsAfter(leaving, in),
 		ReadHeaderTimeout: headerTimeout,
-		// There is no IdleTimeout, so the ingress controller closes its connections, and never uses one that is closing.
+		// There is no IdleTimeout, so the ingress controller closes its connections, and never uses one that is
+		// closing.
 		ErrorLog: log.New(io.Discard, "", 0),
 	}
 

@@ -53,7 +53,8 @@ func fromIngress(in *Inner, url string, headers ...string) *httptest.ResponseRec
 func TestInnerBelievesItsIngressController(t *testing.T) {
 	cdn := []netip.Prefix{netip.MustParsePrefix("198.51.100.0/24")}
 	echo := func(w http.ResponseWriter, r *http.Request) {
-		fmt.Fprint(w, r.Header.Get("X-Real-Ip"), " ", r.Header.Get("X-Forwarded-Proto"), " ", r.Header.Get("Cf-Connecting-Ip"))
+		fmt.Fprint(
+			w, r.Header.Get("X-Real-Ip"), " ", r.Header.Get("X-Forwarded-Proto"), " ", r.Header.Get("Cf-Connecting-Ip"))
 	}
 
 	for name, tt := range map[string]struct {
@@ -93,8 +94,9 @@ func TestInnerAnswersByItself(t *testing.T) {
 
 	in.SetMaintenance(upstream.Maintenance{Since: time.Now(), Message: "back soon"})
 
-	if page := fromIngress(in, "http://shop.test/", CheckHeader, "shop"); !strings.Contains(page.Body.String(), "back soon") {
-		t.Errorf("a visitor gets %d during a maintenance", page.Code)
+	checked := fromIngress(in, "http://shop.test/", CheckHeader, "shop")
+	if !strings.Contains(checked.Body.String(), "back soon") {
+		t.Errorf("a visitor gets %d during a maintenance", checked.Code)
 	}
 
 	if id := fromIngress(in, "http://shop.test"+IdentityPath).Body.String(); id != "shop" {

@@ -25,7 +25,8 @@ func IngressRules() []Rule {
 	}
 }
 
-// OptionalRules returns the permissions beyond Rules that some features need. A Role from an earlier release lacks them.
+// OptionalRules returns the permissions beyond Rules that some features need. A Role from an earlier release lacks
+// them.
 func OptionalRules() []Rule { return slices.Concat(BudgetRules(), IngressRules()) }
 
 // Rules returns the permissions that the handler needs in its namespace.

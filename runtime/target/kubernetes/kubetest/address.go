@@ -33,7 +33,8 @@ func testKeptAddress(s *sandbox) {
 		m.Properties[target.PortsKey] = ports
 		planned := m
 		planned.ID = nameOf(previous)
-		if r := s.review(planned); r.Blockers != nil || strings.Contains(fmt.Sprint(r.Notes), "Service "+serviceNameOf(m)) {
+		r := s.review(planned)
+		if r.Blockers != nil || strings.Contains(fmt.Sprint(r.Notes), "Service "+serviceNameOf(m)) {
 			s.Errorf("the plan is %v", r)
 		}
 		s.converge(previous, target.Gone)

@@ -62,7 +62,8 @@ func testDrift(s *sandbox) {
 	s.assertEqual(compare(), "[]")
 	s.adminRequest("PATCH", "/statefulsets/"+name, `{"metadata": {"labels": null, "annotations": {"rbc.app": null}}}`)
 	s.adminRequest("DELETE", "/services/"+serviceNameOf(m), "")
-	s.assertContains(compare(), "{label team sales none}", "{labels test/lamp/vm#1 none}", "{service "+serviceNameOf(m)+" none}")
+	s.assertContains(
+		compare(), "{label team sales none}", "{labels test/lamp/vm#1 none}", "{service "+serviceNameOf(m)+" none}")
 	s.assertEqual(s.leftovers(), "[]")
 	m.Origin.Expires = time.Time{}
 	m.UserData = ""

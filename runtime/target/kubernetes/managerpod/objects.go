@@ -62,8 +62,8 @@ func (p *Pod) meta() kubeapi.Meta {
 // owns reports whether a push has created an object for this manager.
 func (p *Pod) owns(o kubeapi.Object) bool { return o.Metadata().Labels[ownerLabel] == p.Domain }
 
-// accountObjects returns the service account of the manager, its Role and their binding. The Role has the optional rules
-// besides kubeapi.Rules.
+// accountObjects returns the service account of the manager, its Role and their binding. The Role has the optional
+// rules besides kubeapi.Rules.
 func (p *Pod) accountObjects(meta kubeapi.Meta, optional ...kubeapi.Rule) []kubeapi.Object {
 	return []kubeapi.Object{
 		&kubeapi.ServiceAccount{Meta: meta},
