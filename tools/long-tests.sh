@@ -37,7 +37,7 @@ run_share() {
 
 	# These take minutes to set up, so make e2e-setup leaves them out.
 	case $selected in
-	*e2e/kubernetes* | *e2e/clustertest* | *e2e/swarm*) tools/install-kubernetes.sh ;;&
+	*e2e/kubernetes* | *e2e/clustertest* | *e2e/swarm* | *Kubernetes*) tools/install-kubernetes.sh ;;&
 	*e2e/openstack*) wrapper=(tools/openstack/run.sh) ;;&
 	*BehindNginx*) make stand-ins IMAGES=postgres:16 ;;&
 	*APostgresImage*) make stand-ins IMAGES="postgres:15 postgres:16" ;;&

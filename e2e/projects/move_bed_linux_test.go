@@ -37,14 +37,19 @@ def written():
 
 `
 
-// newBedForMove returns hosts, the first of which runs an application with a database, uploads and backups.
-func newBedForMove(t testing.TB) *bed {
+// newBedBeforeMove returns bare hosts, and an application with a database, uploads and numberedWrites.
+func newBedBeforeMove(t testing.TB) *bed {
 	const last = `if __name__ == "__main__":`
 
 	files := filesWithUploads(t)
 	files["app.py"] = strings.Replace(files["app.py"], last, numberedWrites+last, 1)
 
-	b := newBedWith(t, files)
+	return newBedWith(t, files)
+}
+
+// newBedForMove returns hosts, the first of which runs the application of newBedBeforeMove, with a secret and backups.
+func newBedForMove(t testing.TB) *bed {
+	b := newBedBeforeMove(t)
 	b.addProd(b.project, "notes.test", "--backup=sftp://admin@"+b.other+"/backups")
 	b.point("notes.test", b.server, b.spare) // The new server sees the DNS record that visitors see.
 

@@ -1,0 +1,40 @@
+//go:build e2e && soak
+
+package projects
+
+import (
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/e2e/clustertest"
+	"github.com/roboconf/workbench/workflow/move"
+)
+
+// Clients write to both places while an environment moves from a server to Kubernetes, and from there to another server.
+func TestMoveThroughKubernetes(t *testing.T) {
+	cluster := clustertest.NewKubernetes(t)
+	ingress := cluster.OnHost(t, clustertest.IngressAddress+":443")
+
+	b := newBedBeforeMove(t)
+	b.environ = append(b.environ, "KUBECONFIG="+cluster.HostKubeconfig(t, cluster.Namespace(t), cluster.AdminToken()))
+	b.addProd(b.project, "notes.test")
+	b.push()
+
+	toCluster := []string{
+		"env", "move", "prod", "--yes", "--on=kubernetes", "--registry=" + cluster.OnHost(t, clustertest.Registry),
+	}
+
+	writers := startMoveWriters(t, b.visitorAt(b.server+":443"), b.visitorAt(ingress))
+
+	b.killAt([]move.Step{move.Start}, 5*time.Second, toCluster...)
+	b.expect(b.run("roboconf", "env", "move", "prod", "--undo"), "The move is undone")
+	writers.awaitWrite(oldPlace)
+
+	b.killAt([]move.Step{move.Copy}, 2*time.Second, toCluster...)
+	b.expect(b.run("roboconf", toCluster...), "Moved prod to Kubernetes", `notes\.test +A +`+clustertest.IngressAddress)
+	writers.expectAllMoved()
+
+	writers = startMoveWriters(t, b.visitorAt(ingress), b.visitorAt(b.spare+":443"))
+	b.run("roboconf", b.moveToSpare()...)
+	writers.expectAllMoved()
+}
