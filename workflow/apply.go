@@ -191,6 +191,9 @@ func (c *Change) installManager(ctx context.Context, q api.ManagerRequest, shown
 	return nil
 }
 
+// DiscardApproval makes Apply begin with a new plan, because the one that StartManager had approved is outdated.
+func (c *Change) DiscardApproval() { c.approved = nil }
+
 // Review makes the plan, shows it, and has it approved. It does not apply it.
 func (c *Change) Review(ctx context.Context) error {
 	_, err := c.review(ctx)

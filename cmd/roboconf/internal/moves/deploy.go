@@ -132,6 +132,8 @@ func (p *places) start(ctx context.Context) error {
 		return err
 	}
 
+	// The plan that has set the place up knew neither the secrets nor the data.
+	p.new.change.DiscardApproval()
 	p.new.hasData = true
 
 	receipt, err := p.new.change.Apply(ctx)
