@@ -52,16 +52,19 @@ func newBedForMove(t testing.TB) *bed {
 	b := newBedBeforeMove(t)
 	b.addProd(b.project, "notes.test", "--backup=sftp://admin@"+b.other+"/backups")
 	b.point("notes.test", b.server, b.spare) // The new server sees the DNS record that visitors see.
-
-	setSecret := b.command("roboconf", "config", "set", "-e", "prod", "--secret", "API_KEY")
-	setSecret.Stdin = strings.NewReader("hunter2")
-	if out, err := setSecret.CombinedOutput(); err != nil {
-		t.Fatalf("set a secret: %v\n%s", err, out)
-	}
-
+	b.setAPIKey()
 	b.push()
 
 	return b
+}
+
+func (b *bed) setAPIKey() {
+	set := b.command("roboconf", "config", "set", "-e", "prod", "--secret", "API_KEY")
+	set.Stdin = strings.NewReader("hunter2")
+
+	if out, err := set.CombinedOutput(); err != nil {
+		b.t.Fatalf("set a secret: %v\n%s", err, out)
+	}
 }
 
 // moveToSpare returns the arguments that move the environment to the spare host.

@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/workflow/move"
 )
 
-// Clients write to both places while an environment moves from a server to Kubernetes, and from there to another server.
+// Clients write to both places while an environment moves from a server to Kubernetes, and on to another server.
 func TestMoveThroughKubernetes(t *testing.T) {
 	cluster := clustertest.NewKubernetes(t)
 	ingress := cluster.OnHost(t, clustertest.IngressAddress+":443")
@@ -18,6 +18,7 @@ func TestMoveThroughKubernetes(t *testing.T) {
 	b := newBedBeforeMove(t)
 	b.environ = append(b.environ, "KUBECONFIG="+cluster.HostKubeconfig(t, cluster.Namespace(t), cluster.AdminToken()))
 	b.addProd(b.project, "notes.test")
+	b.setAPIKey()
 	b.push()
 
 	toCluster := []string{
@@ -31,8 +32,10 @@ func TestMoveThroughKubernetes(t *testing.T) {
 	writers.awaitWrite(oldPlace)
 
 	b.killAt([]move.Step{move.Copy}, 2*time.Second, toCluster...)
+	b.expect(b.run("roboconf", "secret", "list", prod), "API_KEY") // It must not clean up the new place.
 	b.expect(b.run("roboconf", toCluster...), "Moved prod to Kubernetes", `notes\.test +A +`+clustertest.IngressAddress)
 	writers.expectAllMoved()
+	b.expect(b.run("roboconf", "exec", prod, "web", "--", "printenv", "API_KEY"), "hunter2")
 
 	writers = startMoveWriters(t, b.visitorAt(ingress), b.visitorAt(b.spare+":443"))
 	b.run("roboconf", b.moveToSpare()...)

@@ -23,12 +23,33 @@ func (r *Application) followMove(next client.Transport) client.Transport {
 		}
 
 		if e.Move.DeployedAs == "" {
-			return next(ctx, request, take)
+			return r.explainAbsence(e, next(ctx, request, take))
 		}
 
 		take = withOwnName(e, request, take)
 		return sendAsDeployed(ctx, e, func(ctx context.Context) error { return next(ctx, request, take) })
 	}
+}
+
+// explainAbsence replaces the advice to deploy an environment that has not arrived at its new place yet.
+func (r *Application) explainAbsence(e environment.Environment, err error) error {
+	if r.Moves || !errors.Is(err, api.ErrNoDeployment) {
+		return err
+	}
+
+	return api.ErrNoDeployment.Errorf("the move of %s is not finished, and nothing runs at its new place yet; "+
+		"continue it with roboconf env move %[1]s, or see the old place with roboconf status -e %s", e.Name, e.Move.From)
+}
+
+// mayAwaitMove reports whether the host may have the data or the state of an unfinished move, although nothing is
+// deployed there. The caller must hold the lock, with an open tunnel.
+func (r *Application) mayAwaitMove(ctx context.Context) bool {
+	if r.env.Move.From == "" {
+		return false
+	}
+
+	place, err := client.Get(ctx, r.tunnel.Client, api.GetMove, api.None{})
+	return err != nil || place.Phase != ""
 }
 
 // checkNoOpenMove refuses the requests that would deploy or remove an environment in the middle of its move. The new

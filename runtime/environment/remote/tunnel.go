@@ -217,7 +217,8 @@ func (r *Application) isNotDeployed(ctx context.Context) bool {
 }
 
 // Lend temporarily gives the host the application's files, for requests that need no deployment. If admit is set, it
-// also gives the manager access to the other hosts. takeBack removes all of that again if nothing is deployed.
+// also gives the manager access to the other hosts. takeBack removes all of that again if nothing is deployed,
+// and no move has begun to arrive.
 func (r *Application) Lend(ctx context.Context, admit bool) (takeBack func(context.Context) error, err error) {
 	stage, err := r.detectStage(ctx)
 	if err != nil {
@@ -242,7 +243,7 @@ func (r *Application) Lend(ctx context.Context, admit bool) (takeBack func(conte
 		r.mu.Lock()
 		defer r.mu.Unlock()
 
-		if r.tunnel == nil || !r.isNotDeployed(ctx) {
+		if r.tunnel == nil || !r.isNotDeployed(ctx) || r.mayAwaitMove(ctx) {
 			return nil
 		}
 

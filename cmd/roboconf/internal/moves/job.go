@@ -119,6 +119,11 @@ func (j *job) Undo(ctx context.Context, o move.Options) ([]i18n.Text, error) {
 			i18n.FromError(skipped)))
 	}
 
+	if p.isNewOccupied {
+		notes = append(notes, i18n.Textf("%s has a deployment or volumes of %s that are not known to come from this "+
+			"move, so they were kept.", describePlace(j.to), j.name))
+	}
+
 	return notes, nil
 }
 
