@@ -166,8 +166,8 @@ func (a Arrival) Import(ctx context.Context, q api.MoveImport) (result api.MoveC
 			return err
 		}
 
-		sent, copied, err := a.Receiver.Receive(
-			ctx, installedData{Handle: a.Handle, leaveBehind: q.LeaveBehind}, q.Content)
+		to := installedData{Handle: a.Handle, leaveBehind: q.LeaveBehind}
+		sent, copied, err := a.Receiver.Receive(ctx, to, q.Content)
 		if err != nil {
 			return err
 		}
@@ -179,8 +179,12 @@ func (a Arrival) Import(ctx context.Context, q api.MoveImport) (result api.MoveC
 			st.Restored = true
 			st.RestoredFrom = time.Now().UTC()
 		})
-		if err != nil || sent.Attempt == 0 {
+		if err != nil {
 			return err
+		}
+
+		if sent.Attempt == 0 { // The old place still serves, so a slow or missing image costs it nothing.
+			return pullImages(ctx, a.Receiver.Stage())
 		}
 
 		if err := a.Receiver.Close(ctx); err != nil {
@@ -243,6 +247,16 @@ func (d installedData) Select(
 // Install implements datacopy.Destination.
 func (d installedData) Install(ctx context.Context, from target.Stage, parts []target.BackupPart) error {
 	return d.withRestoredInPlace(ctx, func() error { return from.Install(ctx, parts) })
+}
+
+// pullImages lets a cluster pull the images of the application.
+func pullImages(ctx context.Context, stage target.Stage) error {
+	puller, pulls := stage.(ownedStage).Stage.(target.ImagePuller)
+	if !pulls {
+		return nil
+	}
+
+	return puller.PullImages(ctx)
 }
 
 // withRestoredInPlace calls do while the files that are in no volume are in the deployment. They are then set aside

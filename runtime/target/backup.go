@@ -60,6 +60,12 @@ type InstallChecker interface {
 	CheckInstall(ctx context.Context, parts []BackupPart) error
 }
 
+// ImagePuller is a Stage of a place whose machines pull their images when they start.
+type ImagePuller interface {
+	// PullImages pulls the images of the model ahead of time, and returns an error if one of them cannot be pulled.
+	PullImages(ctx context.Context) error
+}
+
 // UnkeptError means that a cluster has no place for some parts of a backup.
 type UnkeptError struct {
 	Parts []BackupPart

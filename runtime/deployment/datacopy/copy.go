@@ -59,6 +59,9 @@ type Receiver struct {
 	inventory Inventory
 }
 
+// Stage returns the open stage, which exists after a successful Receive.
+func (r *Receiver) Stage() target.Stage { return r.stage }
+
 // Close removes the stage, if there is one.
 func (r *Receiver) Close(ctx context.Context) error {
 	stage := r.stage

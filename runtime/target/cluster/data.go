@@ -62,6 +62,8 @@ type DataMount struct {
 // WorkerSpec describes a container that holds or copies the data of a backup. It runs as root.
 type WorkerSpec struct {
 	Image string
+	// OnlyPulls says that the worker is only started to get the image of its one machine.
+	OnlyPulls bool
 	// IsStage gives it an empty folder StageFolder, and the memory for restic.
 	IsStage bool
 	// Exclusive makes it wait until no other exclusive worker of the application runs.

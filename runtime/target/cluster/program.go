@@ -129,6 +129,11 @@ var hostNamePattern = regexp.MustCompile(`^\w[\w.-]{0,62}$`)
 // because it can contain spaces.
 func IsHostName(name string) bool { return hostNamePattern.MatchString(name) }
 
+// ImageOf returns the image that the properties of a machine name, or "" for the default.
+func ImageOf(properties map[string]string) string {
+	return cmp.Or(properties[ProgramImageKey], properties[ImageKey])
+}
+
 // RunsImage reports whether the platform has given a machine an image to run unchanged. A target never sets that key
 // itself.
 func RunsImage(properties map[string]string) bool { return properties[ProgramImageKey] != "" }

@@ -116,6 +116,10 @@ func workerPod(app target.Spec, spec cluster.WorkerSpec) (*kubeapi.Pod, error) {
 		pod.Spec.NodeName = spec.Node
 	}
 
+	if spec.OnlyPulls {
+		pod.Spec.Containers[0].Image = containerOf(b.statefulSet().Spec.Template.Spec).Image
+	}
+
 	pod.Spec.Containers[0].Resources = workerResources(b, spec)
 	addWorkerVolumes(&pod.Spec, b, spec)
 
