@@ -46,6 +46,11 @@ func TestNodesOfKubernetes(t *testing.T) {
 	story.Nodes(t, c, in)
 }
 
+func TestOwnNginxOnKubernetes(t *testing.T) {
+	c, in := withDomain(t)
+	story.BehindNginx(t, c, in)
+}
+
 func TestNodePort(t *testing.T) {
 	s := newSite(t, clustertest.NewKubernetes(t))
 	c := s.cluster(t)

@@ -30,6 +30,11 @@ func TestDomainOnASwarm(t *testing.T) {
 	story.Domain(t, c, in)
 }
 
+func TestOwnNginxOnASwarm(t *testing.T) {
+	c, in := withDomain(t)
+	story.BehindNginx(t, c, in)
+}
+
 func TestNodesOfASwarm(t *testing.T) {
 	c, in := withDomain(t)
 	story.Nodes(t, c, in)

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -88,6 +89,19 @@ type Stopping struct{ Reason string }
 type Exit struct {
 	// Released means that the machine is recycled: the stored state of the agent is deleted too (LC-106).
 	Released bool
+}
+
+// Exporters returns the sorted paths of the instances that the instances of this machine import now.
+func (a *Agent) Exporters() (paths []string) {
+	for _, i := range a.order {
+		for _, imports := range a.buildView(i).Imports {
+			for _, from := range imports.From {
+				paths = append(paths, from.Path)
+			}
+		}
+	}
+
+	return slices.Compact(slices.Sorted(slices.Values(paths)))
 }
 
 // ViewOf returns the data that a recipe of an instance would get now, or the zero View if the path is unknown.

@@ -325,6 +325,9 @@ func openHandler(c Config) (*effectHandler, journal.Recovered, error) {
 	return h, recovered, nil
 }
 
+// runsImageInCluster reports whether the machine is a container of a cluster that runs the image of a component.
+func (c *Config) runsImageInCluster() bool { return c.EndsWithMachine && len(c.Programs) > 0 }
+
 // newSupervisor returns the supervisor that runs or simulates the processes of services.
 func (h *effectHandler) newSupervisor() plugin.Supervisor {
 	c := &h.cfg
@@ -398,6 +401,10 @@ func (h *effectHandler) serve(ctx context.Context, recovered journal.Recovered) 
 
 	if h.cfg.EndsWithMachine {
 		h.wg.Go(func() { h.watchConflicts(work) })
+	}
+
+	if h.cfg.runsImageInCluster() {
+		h.wg.Go(func() { h.upstreams.Run(work, h.cfg.Log) })
 	}
 
 	h.wg.Go(func() { h.balancer.Run(work) })

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/agentd/balancing"
 	"github.com/roboconf/workbench/runtime/agentd/journal"
+	"github.com/roboconf/workbench/runtime/agentd/repoint"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/eventloop"
 	"github.com/roboconf/workbench/runtime/fsm"
@@ -38,6 +39,7 @@ type effectHandler struct {
 	online     atomic.Bool // whether the broker is connected
 	mayLeave   atomic.Bool // whether the manager has answered askToLeave
 	readiness  readiness
+	upstreams  repoint.Watcher
 	blocked    atomic.Bool        // whether the broker refuses messages
 	stop       context.CancelFunc // stops the event loop
 	wg         sync.WaitGroup     // all goroutines of the agent
@@ -156,6 +158,10 @@ func (h *effectHandler) Record(steps []eventloop.Step) error {
 
 	if h.cfg.EndsWithMachine {
 		h.showReadiness(h.machine.agent.IsServing())
+	}
+
+	if h.cfg.runsImageInCluster() {
+		h.upstreams.SetExporters(h.machine.agent.Exporters())
 	}
 
 	if err := h.journal.Record(h.steps, h.earlyUpdate(steps)); err != nil {

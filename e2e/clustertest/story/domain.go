@@ -63,9 +63,11 @@ type site struct {
 	version int
 }
 
-// newSite returns a user of pagesProject after roboconf init. The engine of the first node builds its images.
-func (c Cluster) newSite(t *testing.T) *site {
-	project := clitest.Folder(t, pagesProject)
+func (c Cluster) newSite(t *testing.T) *site { return c.newSiteOf(t, pagesProject) }
+
+// newSiteOf returns a user of a project after roboconf init. The engine of the first node builds its images.
+func (c Cluster) newSiteOf(t *testing.T, files map[string]string) *site {
+	project := clitest.Folder(t, files)
 
 	busybox, err := os.ReadFile("/bin/busybox")
 	if err == nil {

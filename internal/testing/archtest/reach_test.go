@@ -379,7 +379,8 @@ var mayReach = []importRule{
 		runtime/fsm runtime/agent`},
 	{"runtime/agentd/session", "it runs commands like the services of the agent", values + probing + `
 		runtime/patch runtime/fsm runtime/agent runtime/plugin runtime/plugin/... runtime/agentd/redis
-		runtime/agentd/pid1 runtime/agentd/balancing runtime/agentd/pause`},
+		runtime/agentd/pid1 runtime/agentd/balancing runtime/agentd/pause runtime/agentd/repoint`},
+	{"runtime/agentd/repoint", leaf, ""},
 	{"runtime/agentd/pause", leaf, ""},
 	{"runtime/agentd/redis", leaf, ""},
 	{"runtime/agentd/launch", "it starts the agent's program and stays as small as that", values + probing + `
