@@ -31,6 +31,8 @@ type Backend struct {
 	Suppliers    []Supplier
 	// Activities describes the Instances, the Dependencies and the Suppliers.
 	Activities []Activity
+	// IsBalancer is set if its program passes the requests on to the backends that it imports.
+	IsBalancer bool
 	// IsLost is set if its machine has been silent for so long that its exports are withdrawn.
 	IsLost bool
 }
@@ -119,6 +121,7 @@ func newBackend(app api.App, machine string, address netip.AddrPort) Backend {
 			b.Ready = b.Weight > 0
 		}
 
+		b.IsBalancer = b.IsBalancer || isBalancer(app.Graph, st.Component)
 		b.IsLost = b.IsLost || (st.Unreachable != nil && st.Unreachable.Withdrawn)
 	}
 

@@ -48,6 +48,7 @@ func withMovingApp(t *testing.T, test func(*movingApp)) {
 func (a *movingApp) backend(machine string, port uint16, needs ...string) Backend {
 	own := a.activities[machine]
 	b := Backend{Machine: machine, Ready: !own.Started.IsZero(), Instances: []string{own.Path}}
+	b.IsBalancer = machine == "/lb"
 	b.Server = upstream.Server{Address: netip.AddrPortFrom(netip.MustParseAddr("10.0.0.1"), port), Weight: 1}
 
 	for _, name := range append(needs, machine) {
@@ -172,11 +173,11 @@ func TestALostBackendIsTheLastResort(t *testing.T) {
 	other := Backend{Server: upstream.Server{Weight: 2}, Ready: true}
 
 	var router Router
-	if servers := router.readyServers([]Backend{lost, other}); len(servers) != 1 || servers[0] != other.Server {
+	if servers := router.readyServers([]Backend{lost, other}, time.Now()); len(servers) != 1 || servers[0] != other.Server {
 		t.Errorf("beside another backend: %v", servers)
 	}
 
-	if servers := router.readyServers([]Backend{lost}); len(servers) != 1 {
+	if servers := router.readyServers([]Backend{lost}, time.Now()); len(servers) != 1 {
 		t.Errorf("alone: %v", servers)
 	}
 }
@@ -191,4 +192,20 @@ func TestAReplicaThatWaitsForItsRestartIsChanging(t *testing.T) {
 	if !activityOf(st).IsChanging {
 		t.Error("a replica that still has the old address of its database is not changing")
 	}
+}
+
+func TestRequestsWaitUntilANewBalancerKnowsItsBackends(t *testing.T) {
+	withMovingApp(t, func(app *movingApp) {
+		app.expect(toBalancer, 0)
+
+		balancer := app.activities["/lb"]
+		balancer.Started = time.Now()
+		app.expect("held", time.Second)
+
+		balancer.IsChanging = true
+		app.expect("held", rejoinDelay)
+
+		balancer.IsChanging = false
+		app.expect(toBalancer, 0)
+	})
 }

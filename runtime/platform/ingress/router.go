@@ -114,7 +114,7 @@ func (r *Router) nextRoutes(state State, now time.Time) upstream.Routes {
 
 	for _, service := range services {
 		own := backends[service]
-		ready := r.readyServers(own)
+		ready := r.readyServers(own, now)
 		previous, hasPool := r.routed.Of(service)
 
 		switch {
@@ -145,12 +145,12 @@ func (r *Router) nextRoutes(state State, now time.Time) upstream.Routes {
 }
 
 // readyServers returns the servers of the backends that take new requests. The caller must hold the lock.
-func (r *Router) readyServers(backends []Backend) (ready []upstream.Server) {
+func (r *Router) readyServers(backends []Backend, now time.Time) (ready []upstream.Server) {
 	// A lost machine may still serve, so it is the last resort.
 	hasOther := slices.ContainsFunc(backends, func(b Backend) bool { return b.Ready && !b.IsLost })
 
 	for _, b := range backends {
-		if r.hasDeparted(b) || (b.IsLost && hasOther) {
+		if r.hasDeparted(b) || b.isWarmingUp(now) || (b.IsLost && hasOther) {
 			continue
 		}
 

@@ -17,6 +17,9 @@ import (
 // status does not show when a balancer has reloaded.
 const rejoinDelay = 3 * time.Second
 
+// maxWarmUp limits how long requests wait for a new balancer that is still reloading.
+const maxWarmUp = 15 * time.Second
+
 // Supplier is an instance that a backend needs through its imports, such as the program behind a balancer, or the
 // database of that program. Requests wait in the proxy while a deployment restarts the only one of its kind.
 type Supplier struct {
@@ -89,6 +92,26 @@ func neededBy(app api.App, caller manager.Status) []manager.Status {
 		}
 
 		return slices.ContainsFunc(needs, func(n bind.Need) bool { return bind.Publishes(g, exporter, n.Prefix) })
+	})
+}
+
+// isBalancer reports whether a component imports the backends of a load balancer.
+func isBalancer(g *model.Graph, name string) bool {
+	if g == nil || g.Component(name) == nil {
+		return false
+	}
+
+	return slices.ContainsFunc(bind.Needs(g, g.Component(name)), func(n bind.Need) bool {
+		return n.Prefix == agent.BackendPrefix
+	})
+}
+
+// isWarmingUp reports whether a backend is a balancer that may not know its backends yet. It starts without them, and
+// answers 503 until it has reloaded.
+func (b Backend) isWarmingUp(now time.Time) bool {
+	return b.IsBalancer && slices.ContainsFunc(b.Activities, func(a Activity) bool {
+		age := now.Sub(a.Started)
+		return slices.Contains(b.Instances, a.Path) && (age < rejoinDelay || (a.IsChanging && age < maxWarmUp))
 	})
 }
 
