@@ -3,6 +3,8 @@ package container
 import (
 	"context"
 	"net/netip"
+	"os"
+	"runtime"
 	"time"
 
 	"github.com/roboconf/workbench/docker"
@@ -38,9 +40,16 @@ func (p *Provider) proxySite(app string) proxysite.Site {
 		Program: func(ctx context.Context) (file string, err error) {
 			err = withEngine(ctx, p.engines, func(e *docker.Engine) error {
 				processor, err := e.Processor(ctx)
-				if err == nil && d.Programs.Own != nil {
+
+				switch {
+				case err != nil:
+				case d.Programs.Own != nil:
 					file, err = d.Programs.Find(ctx, processor, linuxbin.Workbench)
+				case runtime.GOOS == "linux" && runtime.GOARCH == processor:
+					// A removal without the manager must start a proxy whose first start was interrupted.
+					file, err = os.Executable()
 				}
+
 				return err
 			})
 
