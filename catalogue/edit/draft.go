@@ -29,7 +29,7 @@ const descriptorFile = "descriptor/application.properties"
 // returned an error.
 type Draft struct {
 	// BehindProxy says that the change is meant for an environment whose proxy spreads requests over all replicas. A
-	// load balancer can then have replicas too.
+	// web service then needs no load balancer for its replicas, and a load balancer can have replicas too.
 	BehindProxy bool
 
 	dir   string // the folder of the model

@@ -2,8 +2,11 @@ package edit
 
 import (
 	"context"
+	"fmt"
 	"maps"
+	"math"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/services"
 )
 
@@ -91,7 +95,15 @@ func (d *Draft) setCount(ctx context.Context, name string, count int, hosts host
 // checkReplicable records an error if a second replica of the service cannot work, and adds a caution if it might not
 // work.
 func (ed *serviceEditor) checkReplicable(s *services.Service) {
-	switch volumes := ed.writableVolumes(s, s.Copies[0]); {
+	volumes := ed.writableVolumes(s, s.Copies[0])
+	if ed.BehindProxy { // The cluster gives all replicas the same uploads.
+		volumes = slices.DeleteFunc(volumes, func(item string) bool {
+			v, _ := image.ParseVolume(item)
+			return v.Kind == image.Named && v.NamedForPlainFiles() && ed.Model().Images[s.Component] != nil
+		})
+	}
+
+	switch {
 	case s.Job:
 		ed.refuse("%s is a job, so a second replica would do the same work twice; keep one", s.Name)
 	case s.Copies[0].Machine == "":
@@ -132,7 +144,7 @@ func (ed *serviceEditor) putBehindBalancer(ctx context.Context, s *services.Serv
 		return ""
 	}
 
-	if weighs && ed.BehindProxy && !slices.ContainsFunc(ports, hasFixedHostPort) {
+	if ed.BehindProxy && ed.widenPorts(s, ports) {
 		return ""
 	}
 
@@ -158,10 +170,31 @@ func (ed *serviceEditor) putBehindBalancer(ctx context.Context, s *services.Serv
 	return ed.balancer().Name
 }
 
-// hasFixedHostPort reports whether only one machine of a host can have a port mapping.
-func hasFixedHostPort(item string) bool {
-	p, err := parsePort(item)
-	return err != nil || (p.Host != 0 && p.HostLast == 0)
+// hostPortPattern matches a port mapping with one fixed port of the host, which is its second group.
+var hostPortPattern = regexp.MustCompile(`^(.*:)?(\d+)(:\d+(?:/\w+)?)$`)
+
+// widenPorts replaces each fixed host port of a service with a range, so that each replica in a lab finds a free one. It
+// returns false, and changes nothing, if a port follows a variable or is too high for that.
+func (ed *serviceEditor) widenPorts(s *services.Service, ports []string) bool {
+	widened := slices.Clone(ports)
+
+	for i, item := range ports {
+		p, err := model.ParsePublishedPort(item)
+		if err != nil || p.Host > math.MaxUint16-maxReplicas {
+			return false
+		}
+
+		if p.Host != 0 && p.HostLast == 0 {
+			widened[i] = hostPortPattern.ReplaceAllString(item, fmt.Sprint("${1}${2}-", p.Host+maxReplicas, "${3}"))
+		}
+	}
+
+	if !slices.Equal(widened, ports) {
+		ed.setPublishedPorts(s, widened...)
+		ed.note("in a lab, each replica of %s gets a port of its own: %s", s.Name, strings.Join(widened, ", "))
+	}
+
+	return true
 }
 
 // refuseSecondPublisher refuses another replica of a service that publishes ports. For a load balancer, it names the

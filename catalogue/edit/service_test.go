@@ -379,3 +379,18 @@ func TestEditsRespectSeparateNetworks(t *testing.T) {
 	p.contains(p.change(connects("worker", "api")), "add default to the key networks in "+worker)
 	p.contains(p.change(connects("worker", "web")), "!networks")
 }
+
+func TestReplicasBehindAProxyNeedNoBalancer(t *testing.T) {
+	p := newProject(t)
+	p.change(webCommand)
+	p.change(func(d *Draft) error {
+		(&serviceEditor{Draft: d}).setPublishedPorts(d.Services().Named("web"), "127.0.0.1:80:8000")
+		return nil
+	})
+
+	p.change(func(d *Draft) error {
+		d.BehindProxy = true
+		return d.SetCount(t.Context(), "web", 2)
+	})
+	p.has(mainInstances, "name: web2;", "127.0.0.1:80-179:8000", "!HAProxy")
+}

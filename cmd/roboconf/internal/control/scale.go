@@ -343,7 +343,11 @@ func (sc scaler) announce(counts []count, change *edit.Change) {
 		s.Notify("%s", note)
 	}
 
-	others := slices.DeleteFunc(environment.List(sc.dir), func(name string) bool { return name == sc.environment })
+	others := slices.DeleteFunc(environment.List(sc.dir), func(name string) bool {
+		e, _ := environment.Open(sc.dir, name) // A broken one counts.
+		return name == sc.environment || e.Move.DeployedAs != ""
+	})
+
 	switch {
 	case len(change.Files) == 0:
 		// The other environments are not concerned.
