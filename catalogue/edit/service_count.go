@@ -191,7 +191,7 @@ func (ed *serviceEditor) widenPorts(s *services.Service, ports []string) bool {
 
 	if !slices.Equal(widened, ports) {
 		ed.setPublishedPorts(s, widened...)
-		ed.note("in a lab, each replica of %s gets a port of its own: %s", s.Name, strings.Join(widened, ", "))
+		ed.note("in a lab, %s now takes a free port from a range: %s", s.Name, strings.Join(widened, ", "))
 	}
 
 	return true

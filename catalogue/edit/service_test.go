@@ -71,7 +71,7 @@ func TestServicesFromNothingAndBack(t *testing.T) {
 		d.BehindProxy = true
 		return d.SetCount(t.Context(), "haproxy", 2)
 	})
-	p.has(mainInstances, "name: balancer2;")
+	p.has(mainInstances, "name: haproxy2;")
 	p.change(counts("haproxy", 1))
 	p.refuses(serverFor("mariadb", "web"), "disconnect it first")
 	p.refuses(connects("haproxy", "worker"), "no port for HTTP")
