@@ -42,6 +42,8 @@ type options struct {
 	isIntended func(api.ServiceChange) bool
 	// isReapplying is set if the request returns to the current release, which users do not see as a rollback.
 	isReapplying bool
+	// followsRestore is set if the data have just been replaced, which no rollback undoes.
+	followsRestore bool
 
 	// rebuild renews all base images and packages.
 	rebuild bool

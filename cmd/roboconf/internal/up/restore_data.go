@@ -98,6 +98,7 @@ func (o restoreOptions) restore(cmd *cobra.Command, s cli.Streams) error {
 		return err
 	}
 
+	o.followsRestore = true
 	if err = o.run(cmd.Context(), s, dir); err != nil {
 		s.Notify("The data are restored, but the application is not running yet. To continue: %s",
 			o.selector(dir).Apply())

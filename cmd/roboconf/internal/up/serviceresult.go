@@ -122,7 +122,8 @@ func (v *serviceView) printSuccess(o workflow.Outcome) {
 		v.out.print("Rolled back to %s.", present.RunningVersion(st))
 	case st.Environment != "" && isUnchanged:
 		v.out.print("%s is up to date.", i18n.Textf("%s %s", v.placeOf(st.Name), present.RunningVersion(st)))
-	case st.Environment != "" && (p.New || !v.hasEarlierGoodRelease(v.background, st.Release.Number)):
+	case st.Environment != "" && (p.New || v.followsRestore ||
+		!v.hasEarlierGoodRelease(v.background, st.Release.Number)):
 		v.out.print("Deployed %s.", present.RunningVersion(st))
 	case st.Environment != "":
 		v.out.print("Deployed %s. To undo: %s", present.RunningVersion(st), v.out.selector.Command("rollback"))
