@@ -296,9 +296,8 @@ func (r *review) checkImage(image string, nodes []kubeapi.Node) {
 	}
 
 	if r.nodes == nil {
-		r.notes.add("",
-			i18n.Textf("not checked, for lack of permissions on the cluster: whether nodes have room, and the image %s",
-				image))
+		r.notes.add("", "not checked, for lack of permissions on the cluster: whether nodes have room, and can pull "+
+			"the images")
 	} else if lacking != nil {
 		r.warn("", "the image %s is not listed on %s; whether it can be pulled shows only when a pod starts",
 			image, abbreviateNames(lacking))
