@@ -35,7 +35,8 @@ func (a Application) Files(name string) []string {
 // Remove deletes the files of an environment, and the targets that no other environment uses. It refuses while the
 // application is deployed there or has leftovers there, because the files are needed to remove those.
 func (a Application) Remove(ctx context.Context, name string) (c Changes, err error) {
-	if _, err := environment.Open(a.Dir, name); !slices.Contains(environment.List(a.Dir), name) {
+	e, err := environment.Open(a.Dir, name)
+	if !slices.Contains(environment.List(a.Dir), name) {
 		return c, err
 	}
 
@@ -66,6 +67,12 @@ func (a Application) Remove(ctx context.Context, name string) (c Changes, err er
 		}
 
 		c.Files = append(c.Files, file)
+
+		// The command below would reach the secrets of the new place.
+		if e.Move.DeployedAs != "" && secretReference.Match(text) {
+			c.Notes = append(c.Notes, a.translate("The old place still stores the secrets of the application."))
+			continue
+		}
 
 		for _, m := range secretReference.FindAllStringSubmatch(string(text), -1) {
 			c.Notes = append(c.Notes, a.translate("The secret %s is kept; to delete it: %s", m[1],
