@@ -41,9 +41,10 @@ func ScaleCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"The number is the same locally and in every environment. The others get it when you next deploy " +
 			"to them.\n" +
 			"\n" +
-			"A web service that publishes a port is put behind a load balancer. A database or a job cannot have a " +
-			"second replica. If a service writes to a volume, a terminal asks first, and a script needs --force. " +
-			"SERVICE=0 stops the service, like roboconf stop, and does not change the model.",
+			"A web service that publishes a port is put behind a load balancer, except in a cluster with a domain. " +
+			"A database or a job cannot have a second replica. If a service writes to a volume, a terminal asks " +
+			"first, and a script needs --force. SERVICE=0 stops the service, like roboconf stop, and does not " +
+			"change the model.",
 		Example:           "  roboconf scale web=3\n  roboconf scale web=2 worker=4 -e prod\n  roboconf scale",
 		Args:              cobra.ArbitraryArgs,
 		ValidArgsFunction: names.Complete(h),
