@@ -126,8 +126,10 @@ func (p Pool) pickServer(now time.Time, tried []netip.AddrPort, randomBelow func
 
 // Send calls try with one server after another, until try reports that it has reached one. It gets the pool anew for
 // each attempt, so a change also applies to the requests that wait.
-func Send(ctx context.Context, current func() Pool, try func(netip.AddrPort) (reached bool)) error {
+func (g *Gate) Send(ctx context.Context, current func() Pool, try func(netip.AddrPort) (reached bool)) error {
 	var tried []netip.AddrPort
+	hasWaited := false
+
 	for began := time.Now(); time.Since(began) < HoldTime; {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -141,12 +143,22 @@ func Send(ctx context.Context, current func() Pool, try func(netip.AddrPort) (re
 		address := pool.pickServer(time.Now(), tried, rand.IntN)
 		if !address.IsValid() {
 			tried = nil
+			hasWaited = true
 			time.Sleep(retryPause)
 
 			continue
 		}
 
-		if try(address) {
+		endTurn := func() {}
+		if hasWaited {
+			endTurn = g.awaitTurn(ctx)
+			address = current().pickServer(time.Now(), tried, rand.IntN) // The pool may have changed meanwhile.
+		}
+
+		isReached := address.IsValid() && try(address)
+		endTurn()
+
+		if isReached {
 			return nil
 		}
 

@@ -53,7 +53,7 @@ func TestRequestWaitsForAServer(t *testing.T) {
 				return p
 			}
 
-			err := Send(t.Context(), current, func(to netip.AddrPort) bool { return to != first.Address })
+			err := new(Gate).Send(t.Context(), current, func(to netip.AddrPort) bool { return to != first.Address })
 			if took := time.Since(began); took != c.waits || (err != nil) != c.fails {
 				t.Errorf("%s: %v after %v", name, err, took)
 			}

@@ -31,7 +31,10 @@ type dialError struct{ error }
 //
 // A program may close an idle connection just when a request is sent on it. So only the requests that net/http then
 // repeats share connections. All others get a connection of their own.
-type connections struct{ shared, single *http.Transport }
+type connections struct {
+	shared, single *http.Transport
+	gate           *upstream.Gate
+}
 
 func newConnections(dial dialFunc) connections {
 	markErrors := func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -47,6 +50,7 @@ func newConnections(dial dialFunc) connections {
 	}
 
 	return connections{
+		gate:   &upstream.Gate{},
 		single: &http.Transport{DialContext: markErrors, DisableCompression: true, DisableKeepAlives: true},
 		shared: &http.Transport{
 			DialContext:         markErrors,
@@ -70,7 +74,7 @@ func (t poolTransport) RoundTrip(r *http.Request) (response *http.Response, err 
 		transport = t.shared
 	}
 
-	unsent := upstream.Send(r.Context(), t.pool, func(server netip.AddrPort) bool {
+	unsent := t.gate.Send(r.Context(), t.pool, func(server netip.AddrPort) bool {
 		r.URL.Host = server.String()
 		response, err = transport.RoundTrip(r)
 		_, isUnreached := errors.AsType[dialError](err)
