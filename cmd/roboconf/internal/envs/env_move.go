@@ -180,6 +180,11 @@ func (m moveCommand) describeNewPlace(ctx context.Context, answers target.Answer
 		return nil, unknownKindError(m.app, m.on)
 	}
 
+	// The move would otherwise go to the swarm of this computer.
+	if kind.Name == "swarm" && answers[target.TopicHosts] != "" {
+		return nil, i18n.Errorf("name a swarm with --endpoint ssh://USER@MANAGER, not with --hosts")
+	}
+
 	d, given, err := m.app.MoveDraft(m.name, kind)
 	if err != nil {
 		return nil, err
