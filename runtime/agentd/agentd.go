@@ -404,7 +404,7 @@ func (h *effectHandler) serve(ctx context.Context, recovered journal.Recovered) 
 	}
 
 	if h.cfg.runsImageInCluster() {
-		h.wg.Go(func() { h.upstreams.Run(work, h.cfg.Log) })
+		h.wg.Go(func() { h.upstreams.Run(work, h.cfg.ReadinessPort, h.cfg.Log) })
 	}
 
 	h.wg.Go(func() { h.balancer.Run(work) })

@@ -7,9 +7,9 @@ package repoint
 import (
 	"context"
 	"log/slog"
-	"maps"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -27,45 +27,41 @@ const (
 
 // Watcher follows the addresses of the machines that a container imports from. It must not be copied.
 type Watcher struct {
-	// Lookup resolves a name. FindProxy returns the function that reloads the proxy of this container, or nil if none
-	// runs. Both may be nil, which selects the real ones.
+	// Lookup resolves a name. IsReady reports whether the programs at an address are ready. FindProxy returns the
+	// function that reloads the proxy of this container, or nil if none runs. nil selects the real functions.
 	Lookup    func(ctx context.Context, name string) ([]string, error)
+	IsReady   func(ctx context.Context, address string) bool
 	FindProxy func() (reload func() error)
 
 	mu sync.Mutex
-	// addresses holds the sorted addresses with which the proxy was last reloaded, by name. A name stays after its
-	// import has gone, because its machine has its next address before it exports anything again.
+	// names are those of the imported machines. A name stays after its import has gone, because its machine has its
+	// next address before it exports anything again.
+	names []string
+
+	// addresses holds the sorted addresses with which the proxy was last reloaded, by name. starting has those of
+	// replicas that were not ready then. Only Run uses them.
 	addresses map[string][]string
-	exporters []string
-	// hasNewReplica is set until the proxy is reloaded for it.
-	hasNewReplica bool
+	starting  map[string]bool
 }
 
-// SetExporters sets the paths of the started instances that the container imports. It does not block.
-func (w *Watcher) SetExporters(paths []string) {
+// AddExporters adds the paths of instances that the container imports. It does not block.
+func (w *Watcher) AddExporters(paths []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	if w.addresses == nil {
-		w.addresses = map[string][]string{}
-	}
-
 	for _, exporter := range paths {
 		name, _, _ := strings.Cut(strings.TrimPrefix(exporter, "/"), "/")
-		if _, isKnown := w.addresses[name]; !isKnown {
-			w.addresses[name] = nil
+		if !slices.Contains(w.names, name) {
+			w.names = append(w.names, name)
 		}
-
-		// nginx avoids a server for ten seconds after it has refused a connection, as a starting one does. The reload
-		// ends that before the next replica is stopped.
-		w.hasNewReplica = w.hasNewReplica || (!slices.Contains(w.exporters, exporter) && len(paths) > 1)
 	}
-
-	w.exporters = paths
 }
 
-// Run reloads the proxy after each change, until ctx is canceled.
-func (w *Watcher) Run(ctx context.Context, log *slog.Logger) {
+// Run reloads the proxy after each change, until ctx is canceled. readinessPort is that of all machines.
+func (w *Watcher) Run(ctx context.Context, readinessPort int, log *slog.Logger) {
+	if w.IsReady == nil {
+		w.IsReady = func(ctx context.Context, address string) bool { return answersProbe(ctx, address, readinessPort) }
+	}
 	if w.Lookup == nil {
 		w.Lookup = net.DefaultResolver.LookupHost
 	}
@@ -93,29 +89,50 @@ func (w *Watcher) Run(ctx context.Context, log *slog.Logger) {
 }
 
 // takeChanges reports whether anything has changed since its last call.
-func (w *Watcher) takeChanges(ctx context.Context) bool {
+func (w *Watcher) takeChanges(ctx context.Context) (hasChanged bool) {
 	w.mu.Lock()
-	names := slices.Collect(maps.Keys(w.addresses))
+	names := slices.Clone(w.names)
 	w.mu.Unlock()
 
 	current := map[string][]string{}
+	starting := map[string]bool{}
+
 	for _, name := range names {
-		current[name] = w.resolve(ctx, name)
-	}
+		addresses := w.resolve(ctx, name)
+		current[name] = addresses
 
-	w.mu.Lock()
-	defer w.mu.Unlock()
-
-	hasChanged := w.hasNewReplica
-	w.hasNewReplica = false
-
-	// A proxy refuses to reload while a name is missing, so a name that returns counts even with its previous address.
-	for name, addresses := range current {
+		// A proxy refuses to reload while a name is missing, so a name that returns counts even with its last address.
 		hasChanged = hasChanged || (addresses != nil && !slices.Equal(addresses, w.addresses[name]))
-		w.addresses[name] = addresses
+
+		for _, address := range addresses {
+			isNew := !slices.Contains(w.addresses[name], address)
+			if len(addresses) > 1 && (isNew || w.starting[address]) {
+				starting[address] = true
+			}
+		}
 	}
+
+	// nginx avoids a replica for ten seconds after it has refused a connection, as a starting one does. A reload ends
+	// that before the next replica is stopped.
+	for address := range starting {
+		if w.IsReady(ctx, address) {
+			delete(starting, address)
+			hasChanged = true
+		}
+	}
+
+	w.addresses = current
+	w.starting = starting
 
 	return hasChanged
+}
+
+// answersProbe reports whether the agent at an address keeps its readiness port open.
+func answersProbe(ctx context.Context, address string, port int) bool {
+	dialer := net.Dialer{Timeout: pollInterval}
+
+	conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(address, strconv.Itoa(port)))
+	return err == nil && conn.Close() == nil
 }
 
 // resolve returns the sorted addresses of a name, or nil if it has none.

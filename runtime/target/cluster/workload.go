@@ -153,6 +153,13 @@ func settingsText(s target.Spec) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
+// ReadinessPort is open while the agent of a machine says that its programs are ready. ReadinessSetting is the line of
+// the user data for that.
+const (
+	ReadinessPort    = 28569
+	ReadinessSetting = "agent.readiness-port = 28569\n"
+)
+
 // WithoutPrefix returns the properties whose keys have a prefix, with that prefix removed.
 func WithoutPrefix(properties map[string]string, prefix string) map[string]string {
 	found := map[string]string{}

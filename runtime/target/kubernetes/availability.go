@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
@@ -20,8 +21,6 @@ const (
 )
 
 const (
-	// readinessPort is open while the agent of a pod says that its programs are ready.
-	readinessPort = 28569
 	// endpointDelay is how long a pod may still get requests after it has stopped being ready. The probe takes up to a
 	// second, and Traefik applies changes at most every two seconds (providersThrottleDuration).
 	endpointDelay = 4 * time.Second
@@ -84,7 +83,7 @@ func (b *blueprint) addAvailability(t *kubeapi.PodTemplate) {
 	t.Meta.Labels[labelService] = b.serviceKey().Token()
 	t.Meta.Labels[labelReplicas] = b.replicasKey().Token()
 
-	t.Spec.Containers[0].ReadinessProbe = readinessProbe(readinessPort)
+	t.Spec.Containers[0].ReadinessProbe = readinessProbe(cluster.ReadinessPort)
 
 	if b.group.name == "" {
 		t.Spec.Affinity.PodAntiAffinity.Preferred = awayFrom(b.replicasSelector())
@@ -96,7 +95,7 @@ func (b *blueprint) addAvailability(t *kubeapi.PodTemplate) {
 
 // readinessSettings returns the lines of the user data with which the agent answers the readiness probe.
 func (b *blueprint) readinessSettings() string {
-	text := fmt.Sprintf("agent.readiness-port = %d\n", readinessPort)
+	text := cluster.ReadinessSetting
 
 	// A temporary replica of recipes lacks the ports of its original, but is behind the same Service.
 	isBehindService := len(b.Ports) > 0 || (b.spec.SurgeOf != "" && b.Program == nil)
