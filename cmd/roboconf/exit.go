@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/build"
 	"github.com/roboconf/workbench/tui/theme"
+	"github.com/roboconf/workbench/workflow/move"
 )
 
 // These are the codes of JSON errors that do not come from the API.
@@ -57,7 +58,8 @@ func reportError(ctx context.Context, s cli.Streams, cmd *cobra.Command, err err
 		return
 	}
 
-	interrupted := ctx.Err() != nil && !errors.Is(err, build.ErrInterrupted)
+	explainsItself := errors.Is(err, build.ErrInterrupted) || errors.Is(err, move.ErrInterrupted)
+	interrupted := ctx.Err() != nil && !explainsItself
 
 	switch {
 	case asJSON && interrupted:

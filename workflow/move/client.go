@@ -6,6 +6,9 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
+// ErrInterrupted is in the error of a Job that the user has interrupted. That error says where the move stands.
+var ErrInterrupted = i18n.Errorf("the move was interrupted")
+
 // Job is a move as the command and the workbench see it: they show its texts, and ask its one question.
 type Job interface {
 	// Preview says what Run will do.

@@ -85,7 +85,7 @@ func (j *job) Run(ctx context.Context, o move.Options) ([]i18n.Text, error) {
 
 	m := move.Mover{Places: p, Begins: o.Begins}
 	if err := m.Run(ctx); err != nil {
-		return nil, j.withStanding(err, m.Facts, p.isSwitched())
+		return nil, j.withStanding(ctx, err, m.Facts, p.isSwitched())
 	}
 
 	return j.describeResult(p.result), nil
@@ -110,7 +110,7 @@ func (j *job) Undo(ctx context.Context, o move.Options) ([]i18n.Text, error) {
 			"place is gone, add --force", err)
 
 	case err != nil:
-		return nil, j.withStanding(err, m.Facts, true)
+		return nil, j.withStanding(ctx, err, m.Facts, true)
 	}
 
 	notes := []i18n.Text{i18n.Textf("The move is undone, and %s stays on %s.", j.name, describePlace(j.from))}

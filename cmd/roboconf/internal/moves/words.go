@@ -91,9 +91,9 @@ func (j *job) Preview() []i18n.Text {
 }
 
 // withStanding adds to the error of a move whether the application serves, and how to go on.
-func (j *job) withStanding(err error, f move.Facts, isSwitched bool) error {
-	if errors.Is(err, context.Canceled) {
-		err = i18n.Errorf("the move was interrupted")
+func (j *job) withStanding(ctx context.Context, err error, f move.Facts, isSwitched bool) error {
+	if ctx.Err() != nil {
+		err = move.ErrInterrupted
 	}
 
 	resume := j.envCommand("move " + j.name)
