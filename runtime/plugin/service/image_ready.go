@@ -53,6 +53,8 @@ type observation struct {
 	outputSize int64
 	// printedException is set if the output has an exception. It is only known while no port has been open.
 	printedException bool
+	// lacksExportedPort is set while a program without ports has not opened the one that it exports to other services.
+	lacksExportedPort bool
 }
 
 // isQuiet reports whether the program has neither printed nor computed for so long that it is no longer starting.
@@ -61,8 +63,9 @@ func (o observation) isQuiet() bool { return min(o.silence, o.idle) >= wrongPort
 // isWorkerStarting reports whether a program without ports may still fail to start.
 func (o observation) isWorkerStarting() bool {
 	mayBeExiting := o.printedException && o.silence < maxShutdownTime
+	mayBeLoading := o.idle < minIdleTime || o.lacksExportedPort
 
-	return o.age < minAliveTime || (o.age < maxBusyTime && (o.idle < minIdleTime || mayBeExiting))
+	return o.age < minAliveTime || (o.age < maxBusyTime && (mayBeLoading || mayBeExiting))
 }
 
 // readiness decides from observations whether the program of an image is ready. It does no I/O.
@@ -305,6 +308,14 @@ func (svc *service) monitorImage(ctx context.Context) {
 		o.reachable, o.otherAddresses = findOpenPort(r.program.Ports, svc.options.Held)
 		if spec.webSettings() != nil {
 			o.reachable = svc.web.currentRoute().err == nil
+		}
+
+		// A server that only has expose is briefly idle during its migrations. In an environment, its callers would then
+		// get requests too early.
+		port := exportedPort(&spec.call.View)
+		if port != 0 && len(r.program.Ports) == 0 && !r.wasReady && !spec.inLab() {
+			isOpen, _ := findOpenPort([]uint16{port}, svc.options.Held)
+			o.lacksExportedPort = !isOpen
 		}
 
 		isIdleWorker := len(r.program.Ports) == 0 && o.idle >= minIdleTime

@@ -16,7 +16,7 @@ const never = 24 * time.Hour
 type behaviour struct {
 	listens, healthy, idle, silent time.Duration
 	elsewhere                      []string
-	printsException                bool
+	printsException, exportsPort   bool
 }
 
 // firstState follows a program in steps of 100 ms, and returns its first state with the time and the reason.
@@ -25,6 +25,7 @@ func firstState(p program.Program, b behaviour) string {
 	for age := time.Duration(0); age < time.Hour; age += 100 * time.Millisecond {
 		o := observation{age: age, silence: max(0, age-b.silent), idle: max(0, age-b.idle), reachable: age >= b.listens}
 		o.printedException = b.printsException
+		o.lacksExportedPort = b.exportsPort && !o.reachable
 		if !o.reachable {
 			o.otherAddresses = b.elsewhere
 		}
@@ -73,6 +74,12 @@ func TestReadinessOfAnImage(t *testing.T) {
 		},
 		"a worker that keeps printing exceptions": {
 			program.Program{}, behaviour{listens: never, silent: never, printsException: true}, "ready after 30s",
+		},
+		"a server that only exposes its port": {
+			program.Program{}, behaviour{listens: 14 * s, exportsPort: true}, "ready after 14s",
+		},
+		"a worker that exposes a port": {
+			program.Program{}, behaviour{listens: never, exportsPort: true}, "ready after 30s",
 		},
 		"a server": {program.Program{Ports: ports}, behaviour{listens: 3 * s}, "ready after 3.9s"},
 		"a server that installs": {
