@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/release"
+	"github.com/roboconf/workbench/runtime/deployment/website"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/simulator"
@@ -212,7 +213,8 @@ func (d managedApp) handleFailure(ctx context.Context, q api.FailureReport) (api
 func (d managedApp) reportRelease(ctx context.Context, release int, untilStarted bool, send func(api.ApplyPart)) error {
 	awaitErr := d.awaitRelease(ctx, release, untilStarted, send)
 	stuck := errors.Is(awaitErr, api.ErrStuck)
-	if !stuck && !errors.Is(awaitErr, api.ErrReplaced) {
+	_, pageFails := errors.AsType[*website.PageError](awaitErr)
+	if !stuck && !pageFails && !errors.Is(awaitErr, api.ErrReplaced) {
 		return awaitErr
 	}
 
@@ -225,6 +227,8 @@ func (d managedApp) reportRelease(ctx context.Context, release int, untilStarted
 	case rollback == nil:
 		send(api.ApplyPart{Stuck: true})
 		return nil
+	case pageFails && errors.Is(rollback.Err, api.ErrNoVersion):
+		return awaitErr
 	case !stuck: // the rollback started before this response saw the failure
 		send(api.ApplyPart{Kind: api.PartFailure, Text: rollback.Cause})
 	}
@@ -247,12 +251,14 @@ func (d managedApp) reportRelease(ctx context.Context, release int, untilStarted
 }
 
 // awaitRelease sends the progress of a release's rollout until the rollout is complete. If untilStarted is set, it also
-// waits until all instances are started.
+// waits until all instances are started, and records a new release as failed if its website then has no page.
 func (d managedApp) awaitRelease(
 	ctx context.Context, release int, untilStarted bool, send func(api.ApplyPart),
 ) (err error) {
 	send, stop := d.reportWaitingMachines(ctx, send)
 	defer stop()
+
+	isOnProbation := d.Releases().IsOnProbation(release)
 
 	if release != 0 {
 		if err = d.Releases().Await(ctx, release, send); errors.Is(err, api.ErrStuck) {
@@ -264,12 +270,17 @@ func (d managedApp) awaitRelease(
 		return err
 	}
 
-	// The instances may have been started by a later release, so the result of this release is checked again.
-	if err = d.Started(ctx); err == nil && release != 0 {
-		err = d.Releases().Await(ctx, release, func(api.ApplyPart) {})
+	err = d.Started(ctx)
+	if page, pageFails := errors.AsType[*website.PageError](err); pageFails && isOnProbation {
+		return cmp.Or(d.Releases().Fail(ctx, api.FailureReport{Release: release, Reason: page.Reason}), err)
 	}
 
-	return err
+	if err != nil || release == 0 {
+		return err
+	}
+
+	// The instances may have been started by a later release, so the result of this release is checked again.
+	return d.Releases().Await(ctx, release, func(api.ApplyPart) {})
 }
 
 // reportRollback sends the plan, the rehearsal and the progress of a rollback. The rollback needs no confirmation,

@@ -65,12 +65,30 @@ var (
 		old:  `def notes\(\):`, new: "def notes():\n    undefined_name",
 		output: []string{"answers GET / with 500"},
 	}
+	refusesItsDomain = breakage{
+		name: "only the proxy can tell that it refuses its domain",
+		old:  `def notes\(\):`, new: "def notes():\n    if request.host == 'notes.test':\n        return '', 400",
+		output: []string{`release \d+ failed: https://notes\.test/ does not serve`},
+	}
 	migrationFails = breakage{
 		name: "its migration fails",
 		old:  `CREATE TABLE IF NOT EXISTS notes \(text text\)`, new: "ALTER TABLE missing ADD price int",
 		output: []string{`relation "missing" does not exist`, `the job \S+ did not finish in v\d+`},
 	}
 )
+
+// pushIsRolledBack ships a broken version, and expects its rollback.
+func (b *bed) pushIsRolledBack(fault breakage) {
+	restore := b.applyBreakage(fault)
+	defer restore()
+
+	out, code := b.try("roboconf", "push", prod, "--upgrade")
+	if code != 1 {
+		b.t.Fatalf("%s: push ends with %d:\n%s", fault.name, code, out)
+	}
+
+	b.expect(out, append(fault.output, `rolled back from release \d+`)...)
+}
 
 // brokenPushesLoseNothing ships a good version and four broken ones, while visitors read, write and upload.
 func (b *bed) brokenPushesLoseNothing(title string) {
@@ -82,14 +100,7 @@ func (b *bed) brokenPushesLoseNothing(title string) {
 	b.expect(b.push(), `sent \w+: 0\.\d+ MB`)
 
 	for _, fault := range []breakage{exitsAtStart, answersWithAnError, migrationFails} {
-		restore := b.applyBreakage(fault)
-		out, code := b.try("roboconf", "push", prod, "--upgrade")
-		if code != 1 {
-			b.t.Fatalf("%s: push ends with %d:\n%s", fault.name, code, out)
-		}
-
-		b.expect(out, append(fault.output, `rolled back from release \d+`)...)
-		restore()
+		b.pushIsRolledBack(fault)
 	}
 
 	// A script may ask for the rollback that has already happened.

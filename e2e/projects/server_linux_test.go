@@ -135,6 +135,9 @@ func (b *bed) failedPushes() {
 	b.must(os.Remove(filepath.Join(b.dir, "noise")))
 	b.setTitle("Second")
 
+	b.pushIsRolledBack(refusesItsDomain)
+	b.expect(b.curl("notes.test"), "^Second: r0")
+
 	b.replace(prodFile, `domain = .*`, "domain = wrong.test")
 	b.point("wrong.test", b.other, b.server, b.other)
 	b.refused(`wrong\.test .*`+b.other, "push", prod, "--upgrade")

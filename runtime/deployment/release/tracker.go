@@ -221,8 +221,8 @@ func (t *Tracker[P]) updateResult(stuck bool) (current Release, err error) {
 	return list.Current(), nil
 }
 
-// Fail records that the current release has failed, for a reason that only a client can see. Like a release that has
-// crashed, it stays failed until another rollout. It returns api.ErrReplaced for any other release.
+// Fail records that the current release has failed, for a reason that its instances do not show. Like a release that
+// has crashed, it stays failed until another rollout. It returns api.ErrReplaced for any other release.
 func (t *Tracker[P]) Fail(ctx context.Context, report api.FailureReport) error {
 	if err := t.Lock(ctx); err != nil {
 		return err
@@ -248,6 +248,19 @@ func (t *Tracker[P]) Fail(ctx context.Context, report api.FailureReport) error {
 	t.hooks.Failed(list.Current())
 
 	return t.save(list)
+}
+
+// IsOnProbation reports whether a release is the current one, and so new that a failure is still attributed to it.
+func (t *Tracker[P]) IsOnProbation(number int) bool {
+	app := t.app.Present()
+	list, err := t.List(app)
+
+	current := list.Current()
+	if err != nil || number == 0 || current.Number != number {
+		return false
+	}
+
+	return current.Result == api.ReleasePending || time.Since(app.Rollout.Ended) < Probation
 }
 
 // Review stores the result of the current release immediately, for a client that is about to ask for it.

@@ -231,6 +231,27 @@ func TestFailedReleaseIsRolledBackWithoutAClient(t *testing.T) {
 	})
 }
 
+func TestOnlyANewReleaseIsOnProbation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newApp(t)
+		a.deploy()
+		a.set(func(app *api.App) { app.Rollout.Ended = time.Now() })
+		if !a.tracker.IsOnProbation(1) {
+			t.Error("a release that has just been deployed is not on probation")
+		}
+
+		time.Sleep(Probation)
+		if a.tracker.IsOnProbation(1) {
+			t.Error("a good release stays on probation")
+		}
+
+		a.begin(Wanted{})
+		if a.tracker.IsOnProbation(1) || !a.tracker.IsOnProbation(2) {
+			t.Error("the pending release is not the only one on probation")
+		}
+	})
+}
+
 func TestEachProcessTriesARollbackOnce(t *testing.T) {
 	a := newApp(t)
 	a.deploy()

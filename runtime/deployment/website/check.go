@@ -20,8 +20,16 @@ import (
 
 const visitTimeout = 30 * time.Second
 
-// Check returns an error unless the address of each service of a settled application answers. It removes the site if
-// all machines run and none of them accepts HTTP requests.
+// PageError reports that the proxy runs, but gets no page from a service that is ready.
+type PageError struct{ Reason i18n.Text }
+
+func (e *PageError) Error() string { return e.Reason.String() }
+
+// Words implements i18n.Worded.
+func (e *PageError) Words() i18n.Text { return e.Reason }
+
+// Check returns a *PageError unless the address of each service of a settled application answers. It removes the site
+// if all machines run and none of them accepts HTTP requests.
 func (k *Keeper) Check(ctx context.Context) error {
 	site := k.app.Site()
 	if site == nil {
@@ -58,8 +66,13 @@ func (k *Keeper) Check(ctx context.Context) error {
 		checked[b.Service] = true
 		own := slices.DeleteFunc(slices.Clone(backends), func(o ingress.Backend) bool { return o.Service != b.Service })
 
-		if err := k.awaitPage(ctx, site, url, own); err != nil {
-			return err
+		failure := k.awaitPage(ctx, site, url, own)
+		if ctx.Err() != nil { // An interrupted check says nothing about the page.
+			return ctx.Err()
+		}
+
+		if failure != "" {
+			return &PageError{Reason: failure}
 		}
 	}
 
@@ -107,8 +120,8 @@ func (k *Keeper) IsHanging(ctx context.Context) bool {
 func isReady(b ingress.Backend) bool { return b.Ready }
 
 // awaitPage requests a URL through the proxy until one of the backends of its service answers, or until visitTimeout
-// has passed.
-func (k *Keeper) awaitPage(ctx context.Context, site ingress.Site, url string, backends []ingress.Backend) error {
+// has passed. It returns why the page does not work, or "" if it does.
+func (k *Keeper) awaitPage(ctx context.Context, site ingress.Site, url string, backends []ingress.Backend) i18n.Text {
 	ctx, cancel := context.WithTimeout(ctx, visitTimeout)
 	defer cancel()
 
@@ -118,7 +131,7 @@ func (k *Keeper) awaitPage(ctx context.Context, site ingress.Site, url string, b
 		status, err := site.Visit(ctx, url)
 		if status == http.StatusBadRequest && isWeb {
 			if servesLocalhost(ctx, backends) {
-				return i18n.Errorf("%s does not serve: the program runs, but refuses that name with 400; allow it, "+
+				return i18n.Textf("%s does not serve: the program runs, but refuses that name with 400; allow it, "+
 					"as Django does in ALLOWED_HOSTS, and deploy again", url)
 			}
 
@@ -132,15 +145,15 @@ func (k *Keeper) awaitPage(ctx context.Context, site ingress.Site, url string, b
 				k.warnOfMissingPage(ctx, site, url)
 			}
 
-			return nil
+			return ""
 		}
 
 		hasTimedOut := retry.Sleep(ctx, time.Second/2) != nil
 		if hasTimedOut && !isWeb {
-			return i18n.Errorf("%s does not serve: the proxy gets no page by HTTP from port %d of %s; if that is the wrong "+
+			return i18n.Textf("%s does not serve: the proxy gets no page by HTTP from port %d of %s; if that is the wrong "+
 				"one, write SERVICE:PORT into its route", url, backends[0].Address.Port(), backends[0].Machine)
 		} else if hasTimedOut {
-			return i18n.Errorf("%s does not serve: the proxy gets no page by HTTP from port %d of %s; if that is the wrong "+
+			return i18n.Textf("%s does not serve: the proxy gets no page by HTTP from port %d of %s; if that is the wrong "+
 				"one, write web = MACHINE:PORT into the environment",
 				url, backends[0].Address.Port(), backends[0].Machine)
 		}

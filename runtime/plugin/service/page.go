@@ -49,6 +49,15 @@ func (c *pageCheck) evaluate(age time.Duration, resp response) (agent.ServiceSta
 	}
 	lasted := age - c.since
 
+	if c.refusesDomain(resp) {
+		return agent.ServiceUnready, adviceError{
+			problem: i18n.Textf("it answers %s with %d, because it refuses the host name %s",
+				"GET "+c.page.Path, resp.status, c.page.Host),
+			fix:          "allow that name, as Django does in ALLOWED_HOSTS",
+			outputOffset: noCauseNeeded,
+		}
+	}
+
 	problem, gracePeriod := c.classifyResponse(resp)
 	if problem != "" {
 		err := adviceError{problem: problem, fix: pageAdvice, outputOffset: resp.outputOffset, fixChangesCheck: true}
@@ -66,6 +75,12 @@ func (c *pageCheck) evaluate(age time.Duration, resp response) (agent.ServiceSta
 
 	c.passed = true
 	return agent.ServiceReady, nil
+}
+
+// refusesDomain reports whether a program refuses the name that its visitors send. That name is only known if there is
+// a domain, and the proxy calls the program directly.
+func (c *pageCheck) refusesDomain(resp response) bool {
+	return resp.kind == hostRefused && c.page.Secure && c.page.Port != 0
 }
 
 // classifyResponse returns what is wrong with a response, or "", and for how long that problem can be part of a normal

@@ -28,6 +28,12 @@ func TestPageCheckHoldsBackAProgramThatAnswersWithErrors(t *testing.T) {
 		"an API without that page": {
 			8000, response{kind: httpResponse, status: 404}, agent.ServiceReady, agent.ServiceReady,
 		},
+		"a refused domain": {
+			8000, response{kind: hostRefused, status: 403}, agent.ServiceUnready, agent.ServiceUnready,
+		},
+		"a backend that gets another name from nginx": {
+			0, response{kind: hostRefused, status: 400}, agent.ServiceReady, agent.ServiceReady,
+		},
 		"an exception":               {8000, response{kind: httpResponse, status: 500}, starting, agent.ServiceUnready},
 		"an exception behind nginx":  {0, response{kind: httpResponse, status: 500}, starting, agent.ServiceUnready},
 		"a backend that starts":      {80, response{kind: httpResponse, status: 502}, starting, starting},
