@@ -15,7 +15,6 @@ import (
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
 // pollInterval is the time between two checks of a task that is starting.
@@ -82,7 +81,7 @@ func (s session) createService(ctx context.Context) (id string, err error) {
 
 	secret, err := s.api.SecretCreate(ctx, client.SecretCreateOptions{Spec: swarm.SecretSpec{
 		Annotations: swarm.Annotations{Name: s.serviceName(), Labels: s.labels()},
-		Data:        []byte(s.Settings + cluster.ReadinessSetting),
+		Data:        []byte(s.Settings + s.Readiness),
 	}})
 	if err != nil {
 		return "", err

@@ -128,7 +128,7 @@ func readSettings(spec target.Spec) (s settings, err error) {
 	case err != nil:
 	case strings.Count(spec.Key.Scope, "/") > 1:
 		err = classifiedErrorf(target.Invalid, "a swarm cannot run a machine inside another one")
-	case len(s.Settings+cluster.ReadinessSetting) >= secretSizeLimit:
+	case len(s.Settings+s.Readiness) >= secretSizeLimit:
 		err = classifiedErrorf(target.Invalid,
 			"its settings and variables have %d bytes, but a secret must have fewer than %d",
 			len(s.Settings), secretSizeLimit)

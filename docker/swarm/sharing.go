@@ -38,7 +38,7 @@ const (
 
 // ReplicaSupport implements target.ReplicaSupporter. A service cannot be renamed, so it has no successors.
 func (*Handler) ReplicaSupport() target.ReplicaSupport {
-	return target.ReplicaSupport{HidesPorts: true}
+	return target.ReplicaSupport{HidesPorts: true, SharedNames: true}
 }
 
 // isTemporaryReplica reports whether the machine mounts the volumes of another machine during a rollout.

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -91,17 +92,37 @@ type Exit struct {
 	Released bool
 }
 
-// Exporters returns the sorted paths of the instances that the instances of this machine import now.
-func (a *Agent) Exporters() (paths []string) {
+// Exporter is an instance that another one imports.
+type Exporter struct {
+	Path    string
+	Address netip.Addr // is invalid if the import has no IP address
+}
+
+// Exporters returns the instances that the instances of this machine import, as in LatestViews.
+func (a *Agent) Exporters() (all []Exporter) {
+	viewOf := a.LatestViews()
+
 	for _, i := range a.order {
-		for _, imports := range a.buildView(i).Imports {
+		for _, imports := range viewOf(a.instances[i].path).Imports {
 			for _, from := range imports.From {
-				paths = append(paths, from.Path)
+				if exporter := exporterOf(from); !slices.Contains(all, exporter) {
+					all = append(all, exporter)
+				}
 			}
 		}
 	}
 
-	return slices.Compact(slices.Sorted(slices.Values(paths)))
+	return all
+}
+
+func exporterOf(from Import) Exporter {
+	for _, v := range from.Vars {
+		if address, err := netip.ParseAddr(v.Value.Text); model.IsAddress(v.Name) && err == nil {
+			return Exporter{Path: from.Path, Address: address}
+		}
+	}
+
+	return Exporter{Path: from.Path}
 }
 
 // ViewOf returns the data that a recipe of an instance would get now, or the zero View if the path is unknown.

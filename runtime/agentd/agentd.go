@@ -22,6 +22,7 @@ import (
 	"github.com/roboconf/workbench/internal/sys/procmark"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/agentd/journal"
+	"github.com/roboconf/workbench/runtime/agentd/repoint"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/eventloop"
 	"github.com/roboconf/workbench/runtime/fsm"
@@ -85,6 +86,8 @@ type Config struct {
 	// StopDelay after it has closed.
 	ReadinessPort int
 	StopDelay     time.Duration
+	// HostNames are the names under which the machine answers callers while its readiness port is open.
+	HostNames []string
 	// Probes enables the probes of started instances (AU-4). ProbeEvery is the interval of probes that set none, and
 	// defaults to probe.Every.
 	Probes     bool
@@ -395,6 +398,7 @@ func (h *effectHandler) serve(ctx context.Context, recovered journal.Recovered) 
 	if h.cfg.ReadinessPort != 0 {
 		h.readiness.address = ":" + strconv.Itoa(h.cfg.ReadinessPort)
 		h.readiness.stopDelay = h.cfg.StopDelay
+		h.readiness.hostNames = h.cfg.HostNames
 		h.readiness.adopt(h.cfg.Handover.takeListener())
 		defer h.endReadiness(ctx)
 	}
@@ -404,7 +408,8 @@ func (h *effectHandler) serve(ctx context.Context, recovered journal.Recovered) 
 	}
 
 	if h.cfg.runsImageInCluster() {
-		h.wg.Go(func() { h.upstreams.Run(work, h.cfg.ReadinessPort, h.cfg.Log) })
+		container := repoint.ThisContainer(h.cfg.ReadinessPort, h.online.Load)
+		h.wg.Go(func() { h.upstreams.Run(work, container, h.cfg.Log) })
 	}
 
 	h.wg.Go(func() { h.balancer.Run(work) })

@@ -161,7 +161,7 @@ func (h *effectHandler) Record(steps []eventloop.Step) error {
 	}
 
 	if h.cfg.runsImageInCluster() {
-		h.upstreams.AddExporters(h.machine.agent.Exporters())
+		h.upstreams.SetExporters(h.machine.agent.Exporters())
 	}
 
 	if err := h.journal.Record(h.steps, h.earlyUpdate(steps)); err != nil {

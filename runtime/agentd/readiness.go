@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/retry"
+	"github.com/roboconf/workbench/runtime/agentd/repoint"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
@@ -17,6 +18,7 @@ import (
 type readiness struct {
 	address   string // "" if no cluster probes the machine
 	stopDelay time.Duration
+	hostNames []string
 
 	mu        sync.Mutex
 	isServing bool
@@ -25,6 +27,8 @@ type readiness struct {
 	// openUntil is set while the port is open although the agent does not know yet that the programs are ready.
 	openUntil time.Time
 	isProbed  atomic.Bool // A probe has connected since the port was opened.
+	// hasCallers is set once the agent of a caller has listed the machine in its hosts file.
+	hasCallers atomic.Bool
 }
 
 const (
@@ -107,21 +111,26 @@ func (r *readiness) set(isServing bool) error {
 
 	r.listener = listener
 	r.isProbed.Store(false)
-	go r.closeEachConnection(listener)
+	go r.answerEachConnection(listener)
 
 	return nil
 }
 
-// closeEachConnection accepts and closes connections until the listener is closed.
-func (r *readiness) closeEachConnection(listener net.Listener) {
+// answerEachConnection serves probes and the agents of callers until the listener is closed.
+func (r *readiness) answerEachConnection(listener net.Listener) {
 	for {
 		conn, err := listener.Accept()
 		if err != nil {
 			return
 		}
 
-		_ = conn.Close() // The probe has already succeeded.
-		r.isProbed.Store(true)
+		go func() {
+			if !repoint.AnswerNames(conn, r.hostNames) {
+				r.isProbed.Store(true)
+			} else if len(r.hostNames) > 0 {
+				r.hasCallers.Store(true)
+			}
+		}()
 	}
 }
 
@@ -133,9 +142,15 @@ func (r *readiness) serves() bool {
 }
 
 // awaitWithdrawal waits until the cluster has had the time to notice the closed port, and to send requests elsewhere.
-func (r *readiness) awaitWithdrawal(ctx context.Context) {
+// isDrained means that importers keep running, and must notice that too.
+func (r *readiness) awaitWithdrawal(ctx context.Context, isDrained bool) {
+	delay := r.stopDelay
+	if isDrained && r.hasCallers.Load() {
+		delay = max(delay, repoint.Delay)
+	}
+
 	r.mu.Lock()
-	remaining := r.stopDelay - time.Since(r.closedAt)
+	remaining := delay - time.Since(r.closedAt)
 	r.mu.Unlock()
 
 	if remaining > 0 {

@@ -321,11 +321,13 @@ func (h *effectHandler) runWithTimeout(
 		limit = max(limit, supervisor.MinimumTimeout(c))
 	}
 
+	// A machine that its cluster moves gets no drain from the manager, but its importers keep running.
+	isDrained := r.Drained || (r.Op == lifecycle.Stop && h.mayLeave.Load())
 	if r.Op == lifecycle.Stop {
-		h.readiness.awaitWithdrawal(ctx)
+		h.readiness.awaitWithdrawal(ctx, isDrained)
 	}
 
-	if r.Drained {
+	if isDrained {
 		h.services.Drain(ctx, c)
 	}
 

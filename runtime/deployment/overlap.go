@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/bind"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/services"
 	"github.com/roboconf/workbench/runtime/api/planline"
@@ -38,7 +39,7 @@ type serviceFacts struct {
 
 	isProgram      bool // The project builds the image.
 	surgeRequested bool // The rollout file asks for a temporary replica.
-	getsRequests   bool // The proxy or a balancer would send requests to the replica.
+	getsRequests   bool // The proxy, a balancer or another image would send requests to the replica.
 	isBalanced     bool // A balancer would send requests to the replica.
 	// wantTrial is true if the service has clients, so that a replica is worth starting even if they cannot use it.
 	wantTrial bool
@@ -82,7 +83,9 @@ func (s *serviceFacts) addClients(
 	getsPublicRequests := publishes && replicas.SharedPorts
 
 	s.isBalanced = callers == plan.CallersFollow
-	s.getsRequests = proxied || getsPublicRequests || (s.isBalanced && (replicas.HidesPorts || !publishes))
+	getsCalls := s.isBalanced || (callers == plan.CallersByName && replicas.SharedNames && mayTry)
+
+	s.getsRequests = proxied || getsPublicRequests || (getsCalls && (replicas.HidesPorts || !publishes))
 	s.wantTrial = replicas.Trials && mayTry && hasClients
 	s.needsOwnAddress = (publishes && !replicas.SharedPorts) || callers == plan.CallersByName
 }
@@ -130,6 +133,21 @@ func (s serviceFacts) allowsSuccessor() bool {
 func isMentioned(all *services.Map, path string) bool {
 	own := all.At(path)
 	return own != nil && slices.ContainsFunc(all.Guessed, func(d services.Dependency) bool { return d.To == own.Name })
+}
+
+// importersGetAddress reports whether a component exports its address, and all images that import from it get that.
+func importersGetAddress(g *model.Graph, component string) bool {
+	exporter := g.Component(component)
+	isFromExporter := func(i model.Import) bool { return !i.External && bind.Publishes(g, exporter, i.Prefix) }
+	getsAddress := func(i model.Import) bool { return isFromExporter(i) && (i.Name == "*" || model.IsAddress(i.Name)) }
+
+	lacksAddress := func(c *model.Component) bool {
+		imports := g.Imports(c)
+		isImporter := g.Policy(c.Name).Image && slices.ContainsFunc(imports, isFromExporter)
+		return isImporter && !slices.ContainsFunc(imports, getsAddress)
+	}
+
+	return model.Referred(component, g.Exports(exporter), "ip") >= 0 && !slices.ContainsFunc(g.Components(), lacksAddress)
 }
 
 // isMovable reports whether the program of an image can keep running when its instance gets another path. Scripts,
@@ -229,7 +247,9 @@ func (p *planner) planOverlaps(
 			plan.AsksForSurge(wantedState(c.files, files.Wanted), deployed.Have(c.Before), st.Component)
 		if _, isReplaced := replaced[path]; isReplaced {
 			mayTry := facts.surgeRequested || (rollsBack && facts.isProgram)
-			facts.addClients(plan.CallersOf(graph, st.Component, instances), wanted[path], replicas, mayTry)
+			support := replicas
+			support.SharedNames = replicas.SharedNames && importersGetAddress(graph, st.Component)
+			facts.addClients(plan.CallersOf(graph, st.Component, instances), wanted[path], support, mayTry)
 		}
 		if image.HasExclusiveNetwork(wanted[path]) {
 			result.kinds[path] = plan.OverlapNever

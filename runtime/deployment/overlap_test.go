@@ -149,3 +149,24 @@ func TestAPublishedPortOfAClusterGetsASuccessor(t *testing.T) {
 		t.Errorf("with a database, the replacement is %v", got)
 	}
 }
+
+func TestAProgramBehindNginxGetsAServingReplicaInACluster(t *testing.T) {
+	t.Parallel()
+
+	for name, tt := range map[string]struct {
+		replicas target.ReplicaSupport
+		mayTry   bool
+		want     plan.Overlap
+	}{
+		"in a cluster":             {target.ReplicaSupport{Successors: true, SharedNames: true}, true, plan.OverlapServing},
+		"a pulled image there":     {target.ReplicaSupport{Successors: true, SharedNames: true}, false, plan.OverlapOnRequest},
+		"on an engine, as a trial": {target.ReplicaSupport{Successors: true, Trials: true}, true, plan.OverlapTrial},
+	} {
+		facts := serviceFacts{isProgram: tt.mayTry, isMovable: true}
+		facts.addClients(plan.CallersByName, nil, tt.replicas, tt.mayTry)
+
+		if got := overlapFor(facts); got != tt.want || facts.allowsSuccessor() {
+			t.Errorf("%s: the replacement is %v, and the replica stays: %t", name, got, facts.allowsSuccessor())
+		}
+	}
+}

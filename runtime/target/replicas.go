@@ -15,4 +15,7 @@ type ReplicaSupport struct {
 	SharedPorts bool
 	// HidesPorts means that it can start beside the original without its published ports.
 	HidesPorts bool
+	// SharedNames means that the images which import its address reach it by the host names of the original, once it is
+	// ready.
+	SharedNames bool
 }

@@ -25,7 +25,7 @@ services:
 	"site.conf": "upstream pages { server web:8080; }\nserver { listen 80; location / { proxy_pass http://pages; } }\n",
 }
 
-// BehindNginx tests that a project's own nginx follows its program to each new address, and that replicas can be added
+// BehindNginx tests that a project's own nginx only calls ready replicas of its program, and that replicas can be added
 // without a failed request. It needs the image nginx:alpine on this host.
 func BehindNginx(t *testing.T, c Cluster, in Ingress) {
 	if err := c.Bed.Push(t.Context(), "nginx:alpine", nginxImage); err != nil {
@@ -44,10 +44,27 @@ func BehindNginx(t *testing.T, c Cluster, in Ingress) {
 			s.expectVersion(t)
 		}},
 		chapter{"a good update", s.update},
-		chapter{"a broken update", s.deployBrokenVersion},
+		chapter{"a version with server errors", s.deployVersionWithErrors},
 		chapter{"more replicas", func(t *testing.T) {
 			s.underLoad(t, func() { s.Run(t, "", "scale", "nginx=2", "web=2", "--yes") })
 		}},
 		chapter{"an update of the replicas", s.update},
+		chapter{"a replica with server errors", s.deployVersionWithErrors},
 	)
+}
+
+// deployVersionWithErrors deploys a program that listens, but answers with 500. No visitor must reach it.
+func (s *site) deployVersionWithErrors(t *testing.T) {
+	const (
+		good = `CMD ["httpd"`
+		// Without index.html, the httpd of BusyBox runs cgi-bin/index.cgi.
+		broken = `RUN cd /www && rm index.html && mkdir cgi-bin && cd cgi-bin && ` +
+			`printf '#!/bin/sh\necho Status: 500 Broken; echo\n' >index.cgi && chmod +x index.cgi` + "\n" + good
+	)
+
+	s.Edit(t, pagesDockerfile, good, broken)
+	defer s.Edit(t, pagesDockerfile, broken, good)
+
+	s.underLoad(t, func() { s.Fails(t, "answers GET / with 500", "deploy", "--yes") })
+	s.expectVersion(t)
 }

@@ -100,6 +100,7 @@ func allSettings() []setting {
 		},
 		{name: "readiness-port", help: "TCP port that is open while the programs are ready; needs ends-with-machine"},
 		{name: "stop-delay", help: "how long programs keep running after the readiness port has closed"},
+		{name: "host-names", help: "names that the readiness port tells the agents of callers, separated by spaces"},
 		{name: "run-as", help: "user that runs the recipes of an installer: script=app,puppet=root"},
 		{name: "probe-every", defaultValue: "10s", help: "time between two checks of a probe without its own"},
 		{
@@ -244,6 +245,7 @@ func (v values) toConfig() (agentd.Config, error) {
 		EndsWithMachine:  r.parseBool("ends-with-machine"),
 		ReadinessPort:    int(r.parseNumber("readiness-port")),
 		StopDelay:        r.parseDuration("stop-delay"),
+		HostNames:        strings.Fields(r.v["host-names"]),
 	}
 
 	if r.parseChoice("cascade", "parent-only", "deepest-first") == "deepest-first" {

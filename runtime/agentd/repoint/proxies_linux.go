@@ -19,7 +19,7 @@ var reloadSignals = map[string]syscall.Signal{
 	"apache2":   syscall.SIGUSR1,
 }
 
-// findProxy implements Watcher.FindProxy. It must only be called in a container, because it looks at all processes.
+// findProxy implements Container.FindProxy. It must only be called in a container, because it looks at all processes.
 func findProxy() func() error {
 	entries, _ := os.ReadDir("/proc") // Without it, no proxy is found.
 

@@ -1,12 +1,14 @@
-// Package repoint reloads a reverse proxy in a container when the machines that it calls get other addresses.
+// Package repoint directs the program of an image in a cluster to the ready replicas of the services that it imports.
 //
-// nginx, HAProxy and Apache resolve the names of their upstream servers once. On one server, a replaced container keeps
-// its address. In a cluster it never does, so such a proxy would call a dead address for ever (ADR 0065).
+// The DNS of a cluster also lists replicas that are starting or stopping, and its answers are cached. So the agent
+// writes the names of the ready ones into /etc/hosts. nginx, HAProxy and Apache resolve a name only once, so it also
+// reloads them (ADR 0065).
 package repoint
 
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"net"
 	"slices"
 	"strconv"
@@ -15,6 +17,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/retry"
+	"github.com/roboconf/workbench/runtime/agent"
 )
 
 const (
@@ -23,127 +26,148 @@ const (
 	// searchInterval is the pause between two searches for a proxy, while there is none.
 	searchInterval = 2 * time.Second
 	lookupTimeout  = 2 * time.Second
+	askTimeout     = time.Second
+
+	// Delay is how long callers may still use a replica after its exports were withdrawn. Go programs, such as Caddy,
+	// cache /etc/hosts for 5 seconds (cacheMaxAge in net/hosts.go).
+	Delay = 5*time.Second + 2*pollInterval
 )
 
-// Watcher follows the addresses of the machines that a container imports from. It must not be copied.
-type Watcher struct {
-	// Lookup resolves a name. IsReady reports whether the programs at an address are ready. FindProxy returns the
-	// function that reloads the proxy of this container, or nil if none runs. nil selects the real functions.
-	Lookup    func(ctx context.Context, name string) ([]string, error)
-	IsReady   func(ctx context.Context, address string) bool
+// Container is what a Watcher uses of its container.
+type Container struct {
+	HostsFile string
+	// Lookup resolves a name.
+	Lookup func(ctx context.Context, name string) ([]string, error)
+	// AskNames returns the host names of the machine at an address. It fails unless that machine is ready.
+	AskNames func(ctx context.Context, address string) ([]string, error)
+	// FindProxy returns the function that reloads the proxy of this container, or nil if none runs.
 	FindProxy func() (reload func() error)
-
-	mu sync.Mutex
-	// names are those of the imported machines. A name stays after its import has gone, because its machine has its
-	// next address before it exports anything again.
-	names []string
-
-	// addresses holds the sorted addresses with which the proxy was last reloaded, by name. starting has those of
-	// replicas that were not ready then. Only Run uses them.
-	addresses map[string][]string
-	starting  map[string]bool
+	// IsOnline reports whether the agent hears of the changes of its imports.
+	IsOnline func() bool
 }
 
-// AddExporters adds the paths of instances that the container imports. It does not block.
-func (w *Watcher) AddExporters(paths []string) {
+// ThisContainer returns the container of this process. readinessPort is that of all machines.
+func ThisContainer(readinessPort int, isOnline func() bool) Container {
+	return Container{
+		HostsFile: "/etc/hosts",
+		Lookup:    net.DefaultResolver.LookupHost,
+		AskNames: func(ctx context.Context, address string) ([]string, error) {
+			return askNames(ctx, net.JoinHostPort(address, strconv.Itoa(readinessPort)), askTimeout)
+		},
+		FindProxy: findProxy,
+		IsOnline:  isOnline,
+	}
+}
+
+// Watcher follows the addresses of the machines that a container imports from. The zero value is ready for use. It must
+// not be copied.
+type Watcher struct {
+	mu        sync.Mutex
+	exporters []agent.Exporter
+	// machines has the names of the imported machines. A name stays after its import has gone, because its machine has
+	// its next address before it exports anything again.
+	machines []string
+}
+
+// SetExporters sets the instances that the container imports now. It does not block.
+func (w *Watcher) SetExporters(exporters []agent.Exporter) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	for _, exporter := range paths {
-		name, _, _ := strings.Cut(strings.TrimPrefix(exporter, "/"), "/")
-		if !slices.Contains(w.names, name) {
-			w.names = append(w.names, name)
+	w.exporters = exporters
+
+	for _, exporter := range exporters {
+		name, _, _ := strings.Cut(strings.TrimPrefix(exporter.Path, "/"), "/")
+		if !slices.Contains(w.machines, name) {
+			w.machines = append(w.machines, name)
 		}
 	}
 }
 
-// Run reloads the proxy after each change, until ctx is canceled. readinessPort is that of all machines.
-func (w *Watcher) Run(ctx context.Context, readinessPort int, log *slog.Logger) {
-	if w.IsReady == nil {
-		w.IsReady = func(ctx context.Context, address string) bool { return answersProbe(ctx, address, readinessPort) }
-	}
-	if w.Lookup == nil {
-		w.Lookup = net.DefaultResolver.LookupHost
-	}
-	if w.FindProxy == nil {
-		w.FindProxy = findProxy
-	}
-
-	for pause := pollInterval; retry.Sleep(ctx, pause) == nil; {
-		reload := w.FindProxy()
-		if reload == nil {
-			pause = searchInterval
-			continue
-		}
-
-		pause = pollInterval
-		if !w.takeChanges(ctx) {
-			continue
-		}
-
-		log.Info("reloading the proxy of this container, because a machine that it may call has changed")
-		if err := reload(); err != nil {
-			log.Warn("reload the proxy of this container", "error", err)
-		}
-	}
-}
-
-// takeChanges reports whether anything has changed since its last call.
-func (w *Watcher) takeChanges(ctx context.Context) (hasChanged bool) {
+func (w *Watcher) imports() (exporters []agent.Exporter, machines []string) {
 	w.mu.Lock()
-	names := slices.Clone(w.names)
-	w.mu.Unlock()
+	defer w.mu.Unlock()
 
-	current := map[string][]string{}
-	starting := map[string]bool{}
+	return w.exporters, slices.Clone(w.machines)
+}
 
-	for _, name := range names {
-		addresses := w.resolve(ctx, name)
-		current[name] = addresses
+// Run updates the hosts file and reloads the proxy after each change, until ctx is canceled.
+func (w *Watcher) Run(ctx context.Context, c Container, log *slog.Logger) {
+	var (
+		directory  = newDirectory()
+		reload     func() error
+		lastSearch time.Time
+		loaded     addressBook // what the names meant at the last reload
+		warnOnce   sync.Once
+	)
 
-		// A proxy refuses to reload while a name is missing, so a name that returns counts even with its last address.
-		hasChanged = hasChanged || (addresses != nil && !slices.Equal(addresses, w.addresses[name]))
+	for retry.Sleep(ctx, pollInterval) == nil {
+		if reload != nil || time.Since(lastSearch) >= searchInterval {
+			reload = c.FindProxy()
+			lastSearch = time.Now()
+		}
 
-		for _, address := range addresses {
-			isNew := !slices.Contains(w.addresses[name], address)
-			if len(addresses) > 1 && (isNew || w.starting[address]) {
-				starting[address] = true
+		exporters, machines := w.imports()
+		if !c.IsOnline() { // The cluster may move a machine meanwhile, which only its DNS shows.
+			exporters = nil
+		}
+
+		directory.update(ctx, exporters, c.AskNames)
+
+		pinned := directory.pinned(reload != nil)
+		if err := writeHosts(c.HostsFile, pinned); err != nil {
+			warnOnce.Do(func() { log.Warn("list the ready replicas in the hosts file", "error", err) })
+			pinned = nil
+		}
+
+		if reload == nil {
+			continue
+		}
+
+		current := resolve(ctx, c, machines, pinned)
+		if current.hasNewsFor(loaded) {
+			log.Info("reloading the proxy of this container, because a machine that it may call has changed")
+			if err := reload(); err != nil {
+				log.Warn("reload the proxy of this container", "error", err)
 			}
 		}
-	}
 
-	// nginx avoids a replica for ten seconds after it has refused a connection, as a starting one does. A reload ends
-	// that before the next replica is stopped.
-	for address := range starting {
-		if w.IsReady(ctx, address) {
-			delete(starting, address)
-			hasChanged = true
+		loaded = current
+	}
+}
+
+// addressBook holds the addresses of host names.
+type addressBook map[string][]string
+
+// hasNewsFor reports whether a name has other addresses than in an earlier book. A proxy refuses to reload while a name
+// is missing, so a name that returns counts even with its last address, and one that has gone does not.
+func (b addressBook) hasNewsFor(earlier addressBook) bool {
+	for name, addresses := range b {
+		if !slices.Equal(addresses, earlier[name]) {
+			return true
 		}
 	}
 
-	w.addresses = current
-	w.starting = starting
-
-	return hasChanged
+	return false
 }
 
-// answersProbe reports whether the agent at an address keeps its readiness port open.
-func answersProbe(ctx context.Context, address string, port int) bool {
-	dialer := net.Dialer{Timeout: pollInterval}
-
-	conn, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(address, strconv.Itoa(port)))
-	return err == nil && conn.Close() == nil
-}
-
-// resolve returns the sorted addresses of a name, or nil if it has none.
-func (w *Watcher) resolve(ctx context.Context, name string) []string {
+// resolve returns the pinned names, and those of the others that resolve.
+func resolve(ctx context.Context, c Container, names []string, pinned addressBook) addressBook {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 
-	addresses, err := w.Lookup(ctx, name)
-	if err != nil {
-		return nil
+	book := addressBook{}
+	maps.Copy(book, pinned)
+
+	for _, name := range names {
+		if book[name] != nil {
+			continue
+		}
+
+		if addresses, err := c.Lookup(ctx, name); err == nil {
+			book[name] = slices.Sorted(slices.Values(addresses))
+		}
 	}
 
-	return slices.Sorted(slices.Values(addresses))
+	return book
 }

@@ -63,7 +63,7 @@ func (s Store) Review(ctx context.Context, site ingress.Site, change Change) (Re
 		return review, nil
 	}
 
-	review.Notes = append(review.Notes, ingress.HoldNotes(change.Before, change.Diff, change.AtOnce)...)
+	review.Notes = append(review.Notes, change.Settings.HoldNotes(change.Before, change.Diff, change.AtOnce)...)
 
 	if s.Maintenance() != nil {
 		review.Notes = append(review.Notes, planline.Warningf(

@@ -11,13 +11,15 @@ import (
 	"github.com/roboconf/workbench/runtime/plan"
 )
 
-// Dependency is the only instance of an image that a backend calls by its name, such as the program behind nginx. No
-// replica can stand in for it, so requests wait in the proxy while a rollout replaces it.
+// Dependency is the only instance of an image that a backend calls by its name, such as the program behind nginx.
+// Unless a temporary replica stands in for it, requests wait in the proxy while a rollout replaces it.
 type Dependency struct {
 	Path     string
 	Changing bool // an open rollout is upgrading it
 	Ready    bool
 	Machine  string // the ID of its container
+	// HasReplica is set while a temporary replica of it is started. That only takes its calls in a cluster.
+	HasReplica bool
 }
 
 // calledImages returns the image components that callers call by name, directly or through other images. Jobs are left
@@ -68,11 +70,16 @@ func dependenciesOf(app api.App, serving []manager.Status) []Dependency {
 
 		st := instances[0]
 		machine, _ := app.Status(model.Parent(st.Path))
+		isStartedReplica := func(other manager.Status) bool {
+			return other.Component == component && other.Path != st.Path && other.State == lifecycle.DeployedStarted
+		}
+
 		list = append(list, Dependency{
-			Path:     st.Path,
-			Changing: app.Rollout.Open() && st.Age != "",
-			Ready:    st.State == lifecycle.DeployedStarted,
-			Machine:  machine.MachineID,
+			HasReplica: slices.ContainsFunc(app.Statuses, isStartedReplica),
+			Path:       st.Path,
+			Changing:   app.Rollout.Open() && st.Age != "",
+			Ready:      st.State == lifecycle.DeployedStarted,
+			Machine:    machine.MachineID,
 		})
 	}
 

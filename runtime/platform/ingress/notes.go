@@ -144,8 +144,15 @@ func debugNotes(component, environment string, built []string, configured map[st
 
 // HoldNotes warns if a plan has a period during which no machine serves the visitors. Otherwise it names the replaced
 // dependencies that requests wait for.
-func HoldNotes(before api.App, p plan.Plan, atOnce bool) (notes []planline.Line) {
-	ready := byService(filter(Backends(before), func(b Backend) bool { return b.Ready }))
+func (s Settings) HoldNotes(before api.App, p plan.Plan, atOnce bool) (notes []planline.Line) {
+	backends := filter(Backends(before), func(b Backend) bool { return b.Ready })
+
+	hasStandIn := func(d Dependency) bool { return s.InCluster && p.SurgeServes(model.Parent(d.Path)) }
+	for i, b := range backends {
+		backends[i].Dependencies = slices.DeleteFunc(b.Dependencies, hasStandIn)
+	}
+
+	ready := byService(backends)
 
 	for _, service := range slices.Sorted(maps.Keys(ready)) {
 		for _, note := range serviceHoldNotes(ready[service], p, atOnce) {

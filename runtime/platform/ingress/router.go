@@ -215,11 +215,14 @@ func drain(ctx context.Context, site Site, backends []Backend, limit time.Durati
 // drainForDependency prepares the stop of a Dependency that a rollout replaces. It waits for the requests that may use
 // the dependency to finish, and makes new requests wait for its successor.
 func (r *Router) drainForDependency(ctx context.Context, site Site, state func() State, path string) error {
+	_, inCluster := site.(ClusterSite)
+
 	var callers []Backend
 	for _, b := range state().Backends {
 		for _, d := range b.Dependencies {
 			isReplaced := d.Changing && d.Ready && model.Within(d.Path, path)
-			if b.Ready && isReplaced {
+			hasStandIn := inCluster && d.HasReplica
+			if b.Ready && isReplaced && !hasStandIn {
 				r.holdRequestsFor(d)
 				callers = append(callers, b)
 			}

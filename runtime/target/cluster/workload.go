@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	_ "embed"
+	"fmt"
 	"maps"
 	"math"
 	"net"
@@ -63,15 +64,17 @@ type Workload struct {
 	// drift. It keeps running while there is no manager.
 	Command  []string
 	Settings string // the engine stores them as a secret, mounted at SettingsFile
-	Ports    []model.PublishedPort
-	Volumes  []Volume
-	MilliCPU int64             // both the reservation and the limit; 0 for none
-	Memory   int64             // like MilliCPU, in bytes
-	Labels   map[string]string // the user's labels
-	Names    []string          // see NamesKey
-	Service  string            // see ServiceKey
-	Replicas string            // see ReplicasKey
-	Program  *Program          // nil unless Image is the image of a component
+	// Readiness follows Settings in the secret.
+	Readiness string
+	Ports     []model.PublishedPort
+	Volumes   []Volume
+	MilliCPU  int64             // both the reservation and the limit; 0 for none
+	Memory    int64             // like MilliCPU, in bytes
+	Labels    map[string]string // the user's labels
+	Names     []string          // see NamesKey
+	Service   string            // see ServiceKey
+	Replicas  string            // see ReplicasKey
+	Program   *Program          // nil unless Image is the image of a component
 
 	VolumeUsers VolumeUsers
 }
@@ -94,6 +97,7 @@ func WorkloadOf(s target.Spec) (w Workload, err error) {
 	}
 
 	w.configureProgram(p, host, port)
+	w.Readiness = readinessText(s, w.Program)
 
 	for _, item := range targetkeys.Items(p[target.PortsKey]) {
 		published, err := model.ParsePublishedPort(item)
@@ -153,12 +157,23 @@ func settingsText(s target.Spec) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
-// ReadinessPort is open while the agent of a machine says that its programs are ready. ReadinessSetting is the line of
-// the user data for that.
-const (
-	ReadinessPort    = 28569
-	ReadinessSetting = "agent.readiness-port = 28569\n"
-)
+// ReadinessPort is open while the agent of a machine says that its programs are ready.
+const ReadinessPort = 28569
+
+// readinessText returns the lines of the user data for ReadinessPort. A temporary replica of an image is not in the DNS,
+// but tells its callers the names of its original once it is ready.
+func readinessText(s target.Spec, p *Program) string {
+	text := fmt.Sprintf("agent.readiness-port = %d\n", ReadinessPort)
+	if p == nil {
+		return text
+	}
+
+	names := append([]string{path.Base(cmp.Or(s.SurgeOf, s.Key.Scope))}, p.Aliases...)
+	names = slices.DeleteFunc(names, func(name string) bool { return !IsHostName(name) })
+	slices.Sort(names)
+
+	return text + "agent.host-names = " + strings.Join(slices.Compact(names), " ") + "\n"
+}
 
 // WithoutPrefix returns the properties whose keys have a prefix, with that prefix removed.
 func WithoutPrefix(properties map[string]string, prefix string) map[string]string {

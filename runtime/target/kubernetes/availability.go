@@ -95,7 +95,7 @@ func (b *blueprint) addAvailability(t *kubeapi.PodTemplate) {
 
 // readinessSettings returns the lines of the user data with which the agent answers the readiness probe.
 func (b *blueprint) readinessSettings() string {
-	text := cluster.ReadinessSetting
+	text := b.Readiness
 
 	// A temporary replica of recipes lacks the ports of its original, but is behind the same Service.
 	isBehindService := len(b.Ports) > 0 || (b.spec.SurgeOf != "" && b.Program == nil)

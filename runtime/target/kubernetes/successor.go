@@ -27,7 +27,7 @@ const handoverTimeout = 10 * time.Second
 
 // ReplicaSupport implements target.ReplicaSupporter.
 func (*Handler) ReplicaSupport() target.ReplicaSupport {
-	return target.ReplicaSupport{Successors: true, SharedPorts: true}
+	return target.ReplicaSupport{Successors: true, SharedPorts: true, SharedNames: true}
 }
 
 // asLabelled returns the machine that the objects of s are named and labelled as. For a successor, that is its
