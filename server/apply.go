@@ -360,7 +360,14 @@ func rehearsalScene(c deployment.Plan, abandon func() bool) (rehearsal.Scene, er
 	settings, err := simulatorOptions(c.Dir)
 	settings.Abandon = abandon
 	t := c.Template()
-	scene := rehearsal.Scene{New: t.App, Plan: c.Diff, NewRecipes: managerd.RecipesOf(t), Proxied: c.Balanced()}
+	scene := rehearsal.Scene{
+		New:          t.App,
+		Plan:         c.Diff,
+		NewRecipes:   managerd.RecipesOf(t),
+		Proxied:      c.Balanced(),
+		ReadyCallers: c.ReadyCallers(),
+	}
+
 	return scene.From(c.Before, settings), err
 }
 

@@ -156,6 +156,9 @@ func (s session) reviewPlacement(ctx context.Context, inv inventory, certain boo
 	}
 
 	inv.planVolumes(s.settings, n)
+	if s.isTemporaryReplica() { // Its original has the same notes.
+		return nil, nil
+	}
 
 	where := i18n.Raw(n.name())
 	if !certain { // The machines are created in any order.

@@ -176,6 +176,10 @@ func (b *bed) removeOldPlace() {
 	b.run("roboconf", "destroy", "-e", "prod-old", "--volumes", "--confirm=prod-old")
 	b.run("roboconf", "env", "remove", "prod-old")
 
+	if left := b.on(b.server, "find /home -path '*application-secrets*' -name API_KEY"); left != "" {
+		b.t.Errorf("the old server still has a secret: %s", left)
+	}
+
 	b.setTitle("Moved")
 	b.push()
 	b.server = b.spare

@@ -98,14 +98,15 @@ type Exporter struct {
 	Address netip.Addr // is invalid if the import has no IP address
 }
 
-// Exporters returns the instances that the instances of this machine import, as in LatestViews.
+// Exporters returns the instances of other machines that the instances of this machine import, as in LatestViews.
 func (a *Agent) Exporters() (all []Exporter) {
 	viewOf := a.LatestViews()
 
 	for _, i := range a.order {
 		for _, imports := range viewOf(a.instances[i].path).Imports {
 			for _, from := range imports.From {
-				if exporter := exporterOf(from); !slices.Contains(all, exporter) {
+				_, isOwn := a.slotByPath[from.Path]
+				if exporter := exporterOf(from); !isOwn && !slices.Contains(all, exporter) {
 					all = append(all, exporter)
 				}
 			}

@@ -166,6 +166,25 @@ func (h Handle) publicAddresses(ctx context.Context) []string {
 	return nil
 }
 
+// RemoveMovedSecrets removes the secrets and the key of the backups from a place that the environment has left, once its
+// data are gone. The new place has them.
+func (h Handle) RemoveMovedSecrets(ctx context.Context) error {
+	st, err := h.moveStore().Read()
+	if err != nil || st.Phase != api.MoveLeft {
+		return err
+	}
+
+	if isOccupied, err := h.isOccupied(ctx); err != nil || isOccupied {
+		return err
+	}
+
+	if err := h.removeOwnSecrets(); err != nil {
+		return err
+	}
+
+	return os.RemoveAll(string(h.Data().Store))
+}
+
 // ForgetFinishedMove lets an environment be deployed again at a place that it has left, once its data are gone.
 func (h Handle) ForgetFinishedMove(ctx context.Context) error {
 	place, err := h.MovePlace(ctx)

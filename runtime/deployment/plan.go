@@ -59,6 +59,7 @@ type Plan struct {
 	// files is the template that the plan deploys.
 	files       *template.Template
 	sharesPorts bool // see target.ReplicaSupport
+	sharesNames bool // like sharesPorts
 	// deployedFiles is files with the names under which replicas are already deployed, plus the temporary machines of
 	// the rollout.
 	deployedFiles         *template.Template
@@ -273,6 +274,7 @@ func (p *planner) makePlan(
 	c.address = address
 	c.deployedFiles = asDeployed(t, app)
 	c.sharesPorts = p.capabilities.Replicas.SharedPorts
+	c.sharesNames = p.capabilities.Replicas.SharedNames
 	stored := p.storedSecrets(t.App)
 	granted := p.grantedSecretsWith(p.plannedSettingsDir())
 	c.Uses = slices.Concat(

@@ -135,6 +135,15 @@ func (c Plan) Balanced() []string {
 	return paths
 }
 
+// ReadyCallers returns the components whose agents direct them to the ready replicas of their imports.
+func (c Plan) ReadyCallers() []string {
+	if !c.sharesNames {
+		return nil
+	}
+
+	return c.deployedFiles.UsedImages()
+}
+
 // closedPortNote returns the warning about one port of the machine at a path. For a service that may be a web service,
 // it names the command that adds a load balancer.
 func (c Plan) closedPortNote(path string, port uint16, source string) planline.Line {

@@ -49,6 +49,8 @@ type Scene struct {
 	OldRecipes, NewRecipes []manager.Recipe
 	// Proxied are the paths of the instances that get their visitors from the proxy of one server.
 	Proxied []string
+	// ReadyCallers are the components that only call the replicas that are ready, although they import others too.
+	ReadyCallers []string
 	// Abandoned means that simulator.Options.Abandon has ended Between before there was a plan.
 	Abandoned bool
 	// Enough ends the trials with faults early when it returns true. It may be nil.
@@ -76,6 +78,7 @@ func (s Scene) startPlan(w World, withVisitor bool) *execution {
 	if withVisitor && s.Old != nil {
 		v = w.Visit()
 		v.EnterByProxy(s.Proxied)
+		v.Retry(s.ReadyCallers)
 		s.instructVisitor(v)
 	}
 

@@ -177,6 +177,29 @@ func TestPushOfAnImage(t *testing.T) {
 	}
 }
 
+func TestATemporaryReplicaServesAnImageThatImportsIt(t *testing.T) {
+	files := func() plan.Want {
+		return releaseOf(t, "",
+			tier{
+				name: "Front", graph: listens + "imports: Web.ip, Worker.ip;", machine: published, count: 1,
+				settings: "image = nginx\nstart-after = Web, Worker",
+			},
+			tier{name: "Web", graph: listens, settings: "image = web", count: 1},
+			tier{name: "Worker", graph: "exports: ip;\nimports: Web.ip;", settings: "image = web\nstart-after = Web", count: 1})
+	}
+
+	old, next := files(), files()
+	next.Replace = map[string]plan.Replacement{"/web1": {Reason: "its image"}, "/worker1": {Reason: "its image"}}
+	next.Overlap = map[string]plan.Overlap{"/web1": plan.OverlapServing, "/worker1": plan.OverlapServing}
+
+	scene := Between(old.App, simulator.Options{Seed: 1, Recipes: old.Recipes}, next)
+	scene.ReadyCallers = []string{"Front", "Worker"}
+
+	if r := simulate(scene); !r.Visitor.Unnoticed() {
+		t.Errorf("the visitor sees %+v\n%s", *r.Visitor, scene.Plan)
+	}
+}
+
 // Agents of an earlier release restart all importers at once, so their plan must not promise otherwise.
 func TestVisitorWithEarlierAgents(t *testing.T) {
 	files := func(version int) plan.Want {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"hash/maphash"
 	"maps"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -13,69 +14,77 @@ import (
 )
 
 const (
-	// maxAttempts limits how often an exporter is asked for its names. It may not have an agent at all.
-	maxAttempts = 20
+	// recheckInterval is how often a ready replica is asked again. Its exports do not show whether it is ready, because
+	// an image may publish them as soon as its program runs.
+	recheckInterval = 3 * time.Second
 	// replacementTime is how long after the loss of a replica its replacement may be starting.
 	replacementTime = 10 * time.Minute
 )
 
 // directory knows the host names of the replicas that are ready.
 type directory struct {
-	replicas map[agent.Exporter]*replica
+	replicas map[agent.Exporter]replica
 	// lastLoss holds when each name has last lost a replica.
 	lastLoss map[string]time.Time
 	// seed gives each container its own order of the addresses, because many programs only use the first one.
 	seed maphash.Seed
 }
 
+// replica is what an exporter has answered. It is the zero value unless the exporter is ready.
 type replica struct {
-	names        []string
-	attemptsLeft int
+	names    []string
+	answered time.Time
 }
 
 func newDirectory() *directory {
 	return &directory{
-		replicas: map[agent.Exporter]*replica{},
+		replicas: map[agent.Exporter]replica{},
 		lastLoss: map[string]time.Time{},
 		seed:     maphash.MakeSeed(),
 	}
 }
 
-// update forgets the replicas that no longer export, and asks new ones for their names.
-func (d *directory) update(
-	ctx context.Context, exporters []agent.Exporter, askNames func(context.Context, string) ([]string, error),
-) {
-	for exporter, lost := range d.replicas {
-		if slices.Contains(exporters, exporter) {
-			continue
-		}
-
-		delete(d.replicas, exporter)
-		for _, name := range lost.names {
-			d.lastLoss[name] = time.Now()
-		}
-	}
+// update asks the exporters whether they are ready, and forgets all other replicas.
+func (d *directory) update(ctx context.Context, exporters []agent.Exporter, c Container) {
+	answers := make([]replica, len(exporters))
 
 	var questions sync.WaitGroup
-	defer questions.Wait()
-
-	for _, exporter := range exporters {
-		if d.replicas[exporter] == nil {
-			d.replicas[exporter] = &replica{attemptsLeft: maxAttempts}
+	for i, exporter := range exporters {
+		answers[i] = d.replicas[exporter]
+		if exporter.Address.IsValid() && time.Since(answers[i].answered) >= recheckInterval {
+			questions.Go(func() { answers[i] = ask(ctx, c, exporter, answers[i]) })
 		}
-
-		r := d.replicas[exporter]
-		if r.attemptsLeft == 0 || !exporter.Address.IsValid() {
-			continue
-		}
-
-		r.attemptsLeft--
-		questions.Go(func() {
-			if names, err := askNames(ctx, exporter.Address.String()); err == nil {
-				*r = replica{names: names}
-			}
-		})
 	}
+	questions.Wait()
+
+	current := map[agent.Exporter]replica{}
+	for i, exporter := range exporters {
+		current[exporter] = answers[i]
+	}
+
+	for exporter, before := range d.replicas {
+		for _, name := range before.names {
+			if !slices.Contains(current[exporter].names, name) {
+				d.lastLoss[name] = time.Now()
+			}
+		}
+	}
+
+	d.replicas = current
+}
+
+// ask returns the answer of an exporter. One that is only slow keeps its last answer.
+func ask(ctx context.Context, c Container, exporter agent.Exporter, last replica) replica {
+	names, err := c.AskNames(ctx, exporter.Address.String())
+
+	switch {
+	case os.IsTimeout(err):
+		return last
+	case err != nil:
+		return replica{}
+	}
+
+	return replica{names: names, answered: time.Now()}
 }
 
 // pinned returns the names that belong into the hosts file.

@@ -112,7 +112,7 @@ func (w *Watcher) Run(ctx context.Context, c Container, log *slog.Logger) {
 			exporters = nil
 		}
 
-		directory.update(ctx, exporters, c.AskNames)
+		directory.update(ctx, exporters, c)
 
 		pinned := directory.pinned(reload != nil)
 		if err := writeHosts(c.HostsFile, pinned); err != nil {

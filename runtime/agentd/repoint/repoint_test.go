@@ -23,10 +23,11 @@ const engineHosts = "127.0.0.1\tlocalhost\n"
 // step is the state of the service api in a cluster, and what its caller should make of it.
 type step struct {
 	name string
-	// inDNS and exported list addresses. A replica with an address of 10.9.9.9 has no agent.
-	inDNS, exported string
-	offline         bool
-	lasts           time.Duration // a minute, if it is zero
+	// These list addresses. A replica that is unready refuses the question for its names, and a slow one ignores it.
+	inDNS, exported, unready, slow string
+
+	offline bool
+	lasts   time.Duration // a minute, if it is zero
 
 	wantPinned  string
 	wantReloads int
@@ -69,9 +70,13 @@ func play(t *testing.T, hasProxy bool, steps []step) {
 				return strings.Fields(current().inDNS), nil
 			},
 			AskNames: func(_ context.Context, address string) ([]string, error) {
-				if address == "10.9.9.9" {
+				switch address {
+				case current().unready:
 					return nil, errors.New("connection refused")
+				case current().slow:
+					return nil, os.ErrDeadlineExceeded
 				}
+
 				return []string{"api"}, nil
 			},
 			FindProxy: func() func() error { return reload },
@@ -139,12 +144,14 @@ func TestAProxyOnlyCallsReadyReplicas(t *testing.T) {
 	play(t, true, []step{
 		{name: "the start", inDNS: old, exported: old, wantPinned: old, wantReloads: 1},
 		{name: "no change", inDNS: old, exported: old, wantPinned: old},
+		{name: "a temporary replica is starting", inDNS: old, exported: old + " " + temporary, unready: temporary, wantPinned: old},
 		{
-			name: "a temporary replica is ready", inDNS: old, exported: old + " " + temporary,
+			name: "it is ready", inDNS: old, exported: old + " " + temporary,
 			wantPinned: old + " " + temporary, wantReloads: 1,
 		},
 		{name: "the original is drained", inDNS: old, exported: temporary, wantPinned: temporary, wantReloads: 1},
-		{name: "its replacement is starting", inDNS: next, exported: temporary, wantPinned: temporary},
+		{name: "its replacement has an address", inDNS: next, exported: temporary, wantPinned: temporary},
+		{name: "the temporary replica is busy", inDNS: next, exported: temporary, slow: temporary, wantPinned: temporary},
 		{name: "it has taken over", inDNS: next, exported: next, wantPinned: next, wantReloads: 1},
 	})
 }
@@ -159,7 +166,7 @@ func TestAProxyFollowsTheDNSWithoutAReadyReplica(t *testing.T) {
 		{name: "the manager is back", inDNS: moved, exported: moved, wantPinned: moved},
 		{name: "the machine is gone"},
 		{name: "it is back at its address", inDNS: moved, wantReloads: 1},
-		{name: "it does not tell its names", inDNS: foreign, exported: foreign, wantReloads: 1},
+		{name: "it does not tell its names", inDNS: foreign, exported: foreign, unready: foreign, wantReloads: 1},
 	})
 }
 
@@ -169,7 +176,8 @@ func TestOtherProgramsAreSpreadByTheDNSBetweenUpdates(t *testing.T) {
 	play(t, false, []step{
 		{name: "one replica", inDNS: "10.0.0.1", exported: "10.0.0.1", wantPinned: "10.0.0.1"},
 		{name: "three replicas", inDNS: three, exported: three},
-		{name: "one is being replaced", inDNS: three, exported: two, wantPinned: two},
+		{name: "one fails its health check", inDNS: three, exported: three, unready: "10.0.0.3", wantPinned: two},
+		{name: "it is being replaced", inDNS: three, exported: two, wantPinned: two},
 		{name: "long after that", inDNS: three, exported: three, lasts: replacementTime},
 	})
 }

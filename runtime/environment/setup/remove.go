@@ -69,8 +69,7 @@ func (a Application) Remove(ctx context.Context, name string) (c Changes, err er
 		c.Files = append(c.Files, file)
 
 		// The command below would reach the secrets of the new place.
-		if e.Move.DeployedAs != "" && secretReference.Match(text) {
-			c.Notes = append(c.Notes, a.translate("The old place still stores the secrets of the application."))
+		if e.Move.DeployedAs != "" {
 			continue
 		}
 
