@@ -63,7 +63,7 @@ func (g *Gateway) handleRemoval(ctx context.Context, q api.RemovalRequest, send 
 
 	if errors.Is(err, api.ErrNoDeployment) && q.Volumes {
 		if f, planErr := g.plannedDeployment(ctx); planErr == nil {
-			err = cmp.Or(f.ForgetPorts(), f.RemoveMovedSecrets(ctx), f.ForgetFinishedMove(ctx), err)
+			err = cmp.Or(f.ForgetPorts(), f.ForgetFinishedMove(ctx), err)
 		}
 	}
 
@@ -76,7 +76,7 @@ func (g *Gateway) handleRemoval(ctx context.Context, q api.RemovalRequest, send 
 
 	result.KeptVolumes, err = f.Volumes().WithProgress(progress.Report).RemoveOrKeep(ctx, q.Volumes)
 	if q.Volumes {
-		err = errors.Join(err, f.ForgetPorts(), f.RemoveMovedSecrets(ctx))
+		err = errors.Join(err, f.ForgetPorts())
 	}
 
 	return cmp.Or(send(api.RemovalPart{Removed: &result}), err)

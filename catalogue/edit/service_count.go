@@ -271,7 +271,8 @@ func (ed *serviceEditor) copyToNewMachine(c services.Copy, to string) {
 
 // removeReplica deletes a replica, together with its machine if nothing else runs there.
 func (ed *serviceEditor) removeReplica(s *services.Service, c services.Copy) {
-	ed.checkReplicaRemoval(s, c)
+	ed.checkReplicaRemoval(s, c, slices.DeleteFunc(ed.writableVolumes(s, c), ed.isSharedBy(s)))
+
 	at := c.Path
 	if ed.hasOwnMachine(c) {
 		at = c.Machine
@@ -280,16 +281,29 @@ func (ed *serviceEditor) removeReplica(s *services.Service, c services.Copy) {
 	ed.applyEdits(refactor.Delete(ed.Model(), at))
 }
 
-// checkReplicaRemoval adds cautions about what happens to the data of a replica that is removed. It records an error if
-// another service runs inside the replica.
-func (ed *serviceEditor) checkReplicaRemoval(s *services.Service, c services.Copy) {
+// isSharedBy returns a function that reports whether all replicas of a service have the same files in a volume. The
+// plan of an environment with several hosts still asks before it removes one of them.
+func (ed *serviceEditor) isSharedBy(s *services.Service) func(volume string) bool {
+	spec := ed.Model().Images[s.Component]
+
+	return func(volume string) bool {
+		v, _ := image.ParseVolume(volume) // An invalid one is not named.
+		isOfImage := spec != nil && slices.Contains(spec.List(image.KeyVolumes), volume)
+
+		return isOfImage && v.Kind == image.Named && ed.kindOf(s) == ""
+	}
+}
+
+// checkReplicaRemoval adds cautions about what happens to the data of a replica that is removed, and leaves the given
+// volumes behind. It records an error if another service runs inside the replica.
+func (ed *serviceEditor) checkReplicaRemoval(s *services.Service, c services.Copy, volumes []string) {
 	for below := range model.Walk(ed.instance(c.Path).Children) {
 		if !ownsInstance(s, c.Path+below) {
 			ed.refuseToRemoveHost(s, c.Path+below)
 		}
 	}
 
-	if volumes := ed.writableVolumes(s, c); len(volumes) > 0 {
+	if len(volumes) > 0 {
 		ed.caution("%s leaves its data in %s; volumes stay until roboconf volume remove", c.Path,
 			strings.Join(volumes, ", "))
 		ed.caution("a later service on %s would get these data", c.Machine)

@@ -15,3 +15,14 @@ func TestRefusedReplicaSaysWhatToDoInstead(t *testing.T) {
 	p.refuses(counts("rabbitmq", 2), "bind a managed queue")
 	p.refuses(counts("mariadb", 2), "keep one with backups")
 }
+
+func TestFewerReplicasLeaveNoSharedVolume(t *testing.T) {
+	const recipe = "graph/Orders/recipe.properties"
+
+	p := newProject(t)
+	p.change(own(Own{Name: "orders", Image: "orders"}))
+	p.change(counts("orders", 2))
+	p.write(recipe, p.files()[recipe]+"volumes = uploads:/uploads, /cache\n")
+
+	p.contains(p.change(counts("orders", 1)), "leaves its data in /cache; ")
+}

@@ -55,7 +55,7 @@ func (d *Draft) Delete(name string) error {
 	}
 
 	for _, c := range s.Copies {
-		ed.checkReplicaRemoval(s, c)
+		ed.checkReplicaRemoval(s, c, ed.writableVolumes(s, c))
 	}
 
 	for _, other := range d.Services().Services {

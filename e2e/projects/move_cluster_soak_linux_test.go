@@ -16,7 +16,8 @@ func TestMoveThroughKubernetes(t *testing.T) {
 	ingress := cluster.OnHost(t, clustertest.IngressAddress+":443")
 
 	b := newBedBeforeMove(t)
-	b.environ = append(b.environ, "KUBECONFIG="+cluster.HostKubeconfig(t, cluster.Namespace(t), cluster.AdminToken()))
+	namespace := cluster.Namespace(t)
+	b.environ = append(b.environ, "KUBECONFIG="+cluster.HostKubeconfig(t, namespace, cluster.AdminToken()))
 	b.addProd(b.project, "notes.test")
 	b.setAPIKey()
 	b.push()
@@ -40,4 +41,8 @@ func TestMoveThroughKubernetes(t *testing.T) {
 	writers = startMoveWriters(t, b.visitorAt(ingress), b.visitorAt(b.spare+":443"))
 	b.run("roboconf", b.moveToSpare()...)
 	writers.expectAllMoved()
+
+	// Not even the manager's volume with the secrets may stay, because it would keep the environment from moving back.
+	b.run("roboconf", "destroy", "-e", "prod-old-2", "--volumes", "--confirm=prod-old-2")
+	b.expect(string(cluster.Do(t, "GET", "/api/v1/namespaces/"+namespace+"/persistentvolumeclaims", "")), `"items":\s*\[\]`)
 }

@@ -2,6 +2,7 @@ package deployment
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -227,7 +228,7 @@ func (found writtenFilesCache) lookup(
 // is lost.
 func (c Plan) imageLoss(path string, w writtenFileSet) i18n.Text {
 	replaced := slices.Contains(c.Diff.Machines, path)
-	left := platform.LeftVolumes(c.Before.Requested[path], nil)
+	left := platform.LeftVolumes(c.Before.Requested[path], c.mountsOfOtherReplica(path))
 	if replaced {
 		left = c.abandonedVolumes(path)
 	}
@@ -242,6 +243,26 @@ func (c Plan) imageLoss(path string, w writtenFileSet) i18n.Text {
 	}
 
 	return ""
+}
+
+// mountsOfOtherReplica returns the mounts of a replica that stays on the same engine as the machine at a path. The
+// replicas share the named volumes among them. It returns nil if no such replica stays.
+func (c Plan) mountsOfOtherReplica(path string) map[string]string {
+	leaving, _ := c.Before.Status(path)
+
+	for m := range platform.Machines(c.deployedFiles.App) {
+		if m.Path == path || m.Component != leaving.Component || model.Parent(m.Path) != model.Parent(path) {
+			continue
+		}
+
+		mounts, _ := platform.Described(c.deployedFiles.App.Graph, m, c.deployedFiles.Targets)
+		mounts = maps.Clone(platform.ModelKeys(mounts))
+		maps.DeleteFunc(mounts, func(key, _ string) bool { return !strings.HasPrefix(key, model.DockerMountPrefix) })
+
+		return mounts
+	}
+
+	return nil
 }
 
 // abandonedVolumes returns the volumes of a replaced machine that its successor does not mount.

@@ -80,6 +80,26 @@ func TestLossesOfAnImage(t *testing.T) {
 	}
 }
 
+func TestARemovedReplicaOnlyLeavesItsOwnVolumes(t *testing.T) {
+	t.Parallel()
+
+	const mount = model.DockerMountPrefix + "0"
+	volumes := map[string]string{model.DockerVolumes: "own:/cache", mount: "uploads:/uploads"}
+
+	app := &model.Application{
+		Graph:     model.NewGraph([]*model.Component{{Name: "VM", Installer: model.Ref{Name: "target"}}}, nil),
+		Instances: []*model.Instance{{Name: "web", Component: "VM", Data: volumes}},
+	}
+
+	c := Plan{deployedFiles: &template.Template{App: app}}
+	c.Before.Statuses = []manager.Status{{Path: "/web2", Component: "VM", Machine: true}}
+	c.Before.Requested = map[string]map[string]string{"/web2": volumes}
+
+	if got := c.imageLoss("/web2", writtenFileSet{}).String(); got != "it no longer mounts own:/cache" {
+		t.Errorf("the loss is %q", got)
+	}
+}
+
 func TestAnotherPlaceOfDataIsALoss(t *testing.T) {
 	t.Parallel()
 

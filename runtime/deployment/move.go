@@ -166,23 +166,25 @@ func (h Handle) publicAddresses(ctx context.Context) []string {
 	return nil
 }
 
-// RemoveMovedSecrets removes the secrets and the key of the backups from a place that the environment has left, once its
-// data are gone. The new place has them.
-func (h Handle) RemoveMovedSecrets(ctx context.Context) error {
-	st, err := h.moveStore().Read()
-	if err != nil || st.Phase != api.MoveLeft {
-		return err
-	}
+// forgetMove removes the state of a move. At a place that the environment has left, it also removes the secrets and the
+// key of the backups, because the new place has them.
+func (h Handle) forgetMove() error {
+	store := h.moveStore()
 
-	if isOccupied, err := h.isOccupied(ctx); err != nil || isOccupied {
-		return err
+	st, _ := store.Read() // A damaged state is removed too, but the secrets then stay.
+	if st.Phase != api.MoveLeft {
+		return store.Remove()
 	}
 
 	if err := h.removeOwnSecrets(); err != nil {
 		return err
 	}
 
-	return os.RemoveAll(string(h.Data().Store))
+	if err := os.RemoveAll(string(h.Data().Store)); err != nil {
+		return err
+	}
+
+	return store.Remove()
 }
 
 // ForgetFinishedMove lets an environment be deployed again at a place that it has left, once its data are gone.
@@ -192,7 +194,7 @@ func (h Handle) ForgetFinishedMove(ctx context.Context) error {
 		return err
 	}
 
-	return h.moveStore().Remove()
+	return h.forgetMove()
 }
 
 // TakeMoveStep takes one of the steps of a move that need the manager. addTokens stores the tokens of the old place.

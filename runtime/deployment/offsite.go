@@ -93,7 +93,7 @@ func (h Handle) forgetData(app string) error {
 		return err
 	}
 
-	if err := h.moveStore().Remove(); err != nil {
+	if err := h.forgetMove(); err != nil {
 		return err
 	}
 
