@@ -398,7 +398,7 @@ func (h *effectHandler) serve(ctx context.Context, recovered journal.Recovered) 
 	if h.cfg.ReadinessPort != 0 {
 		h.readiness.address = ":" + strconv.Itoa(h.cfg.ReadinessPort)
 		h.readiness.stopDelay = h.cfg.StopDelay
-		h.readiness.hostNames = h.cfg.HostNames
+		h.readiness.identity = repoint.Identity{Domain: h.cfg.Domain, App: h.cfg.App, HostNames: h.cfg.HostNames}
 		h.readiness.adopt(h.cfg.Handover.takeListener())
 		defer h.endReadiness(ctx)
 	}
@@ -408,7 +408,7 @@ func (h *effectHandler) serve(ctx context.Context, recovered journal.Recovered) 
 	}
 
 	if h.cfg.runsImageInCluster() {
-		container := repoint.ThisContainer(h.cfg.ReadinessPort, h.online.Load)
+		container := repoint.ThisContainer(h.readiness.identity, h.cfg.ReadinessPort)
 		h.wg.Go(func() { h.upstreams.Run(work, container, h.cfg.Log) })
 	}
 

@@ -18,7 +18,7 @@ import (
 type readiness struct {
 	address   string // "" if no cluster probes the machine
 	stopDelay time.Duration
-	hostNames []string
+	identity  repoint.Identity
 
 	mu        sync.Mutex
 	isServing bool
@@ -125,9 +125,9 @@ func (r *readiness) answerEachConnection(listener net.Listener) {
 		}
 
 		go func() {
-			if !repoint.AnswerNames(conn, r.hostNames) {
+			if !r.identity.Answer(conn) {
 				r.isProbed.Store(true)
-			} else if len(r.hostNames) > 0 {
+			} else if len(r.identity.HostNames) > 0 {
 				r.hasCallers.Store(true)
 			}
 		}()

@@ -4,9 +4,11 @@ import (
 	"errors"
 	"net"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/roboconf/workbench/internal/testing/wait"
+	"github.com/roboconf/workbench/runtime/agentd/repoint"
 )
 
 func TestTheReadinessPortStaysOpenThroughAHandover(t *testing.T) {
@@ -54,5 +56,26 @@ func TestAStartOpensTheReadinessPortBeforeItIsReported(t *testing.T) {
 	wait.True(t, "the probe to be noticed", r.isProbed.Load)
 	if err := <-waited; err != nil {
 		t.Error(err)
+	}
+}
+
+func TestAProgramKeepsRunningUntilItsCallersHaveDroppedIt(t *testing.T) {
+	for _, tt := range []struct {
+		hasCallers, isDrained bool
+		want                  time.Duration
+	}{
+		{hasCallers: true, isDrained: true, want: repoint.Delay},
+		{hasCallers: true},
+		{isDrained: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := readiness{closedAt: time.Now()}
+			r.hasCallers.Store(tt.hasCallers)
+			r.awaitWithdrawal(t.Context(), tt.isDrained)
+
+			if waited := time.Since(r.closedAt); waited != tt.want {
+				t.Errorf("%+v: it waits for %v", tt, waited)
+			}
+		})
 	}
 }

@@ -17,6 +17,9 @@ const (
 	// recheckInterval is how often a ready replica is asked again. Its exports do not show whether it is ready, because
 	// an image may publish them as soon as its program runs.
 	recheckInterval = 3 * time.Second
+	// silenceLimit is how long a replica stays listed without an answer. While the manager is away, nothing else shows
+	// that it is gone.
+	silenceLimit = 10 * time.Second
 	// replacementTime is how long after the loss of a replica its replacement may be starting.
 	replacementTime = 10 * time.Minute
 )
@@ -78,7 +81,7 @@ func ask(ctx context.Context, c Container, exporter agent.Exporter, last replica
 	names, err := c.AskNames(ctx, exporter.Address.String())
 
 	switch {
-	case os.IsTimeout(err):
+	case os.IsTimeout(err) && time.Since(last.answered) < silenceLimit:
 		return last
 	case err != nil:
 		return replica{}

@@ -42,20 +42,17 @@ type Container struct {
 	AskNames func(ctx context.Context, address string) ([]string, error)
 	// FindProxy returns the function that reloads the proxy of this container, or nil if none runs.
 	FindProxy func() (reload func() error)
-	// IsOnline reports whether the agent hears of the changes of its imports.
-	IsOnline func() bool
 }
 
 // ThisContainer returns the container of this process. readinessPort is that of all machines.
-func ThisContainer(readinessPort int, isOnline func() bool) Container {
+func ThisContainer(self Identity, readinessPort int) Container {
 	return Container{
 		HostsFile: "/etc/hosts",
 		Lookup:    net.DefaultResolver.LookupHost,
 		AskNames: func(ctx context.Context, address string) ([]string, error) {
-			return askNames(ctx, net.JoinHostPort(address, strconv.Itoa(readinessPort)), askTimeout)
+			return self.askNames(ctx, net.JoinHostPort(address, strconv.Itoa(readinessPort)), askTimeout)
 		},
 		FindProxy: findProxy,
-		IsOnline:  isOnline,
 	}
 }
 
@@ -108,10 +105,6 @@ func (w *Watcher) Run(ctx context.Context, c Container, log *slog.Logger) {
 		}
 
 		exporters, machines := w.imports()
-		if !c.IsOnline() { // The cluster may move a machine meanwhile, which only its DNS shows.
-			exporters = nil
-		}
-
 		directory.update(ctx, exporters, c)
 
 		pinned := directory.pinned(reload != nil)

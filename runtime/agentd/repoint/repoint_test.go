@@ -1,6 +1,7 @@
 package repoint
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -26,8 +27,7 @@ type step struct {
 	// These list addresses. A replica that is unready refuses the question for its names, and a slow one ignores it.
 	inDNS, exported, unready, slow string
 
-	offline bool
-	lasts   time.Duration // a minute, if it is zero
+	lasts time.Duration // a minute, if it is zero
 
 	wantPinned  string
 	wantReloads int
@@ -80,7 +80,6 @@ func play(t *testing.T, hasProxy bool, steps []step) {
 				return []string{"api"}, nil
 			},
 			FindProxy: func() func() error { return reload },
-			IsOnline:  func() bool { return !current().offline },
 		}, slog.New(slog.DiscardHandler))
 
 		time.Sleep(pollInterval / 10) // A step never begins at the moment of a poll.
@@ -92,7 +91,7 @@ func play(t *testing.T, hasProxy bool, steps []step) {
 			mu.Unlock()
 
 			w.SetExporters(exportersAt(s.exported))
-			time.Sleep(max(s.lasts, time.Minute))
+			time.Sleep(cmp.Or(s.lasts, time.Minute))
 
 			mu.Lock()
 			if got := pinnedIn(t, hostsFile); got != s.wantPinned || reloads != s.wantReloads {
@@ -144,14 +143,20 @@ func TestAProxyOnlyCallsReadyReplicas(t *testing.T) {
 	play(t, true, []step{
 		{name: "the start", inDNS: old, exported: old, wantPinned: old, wantReloads: 1},
 		{name: "no change", inDNS: old, exported: old, wantPinned: old},
-		{name: "a temporary replica is starting", inDNS: old, exported: old + " " + temporary, unready: temporary, wantPinned: old},
+		{
+			name: "a temporary replica is starting", inDNS: old, exported: old + " " + temporary, unready: temporary,
+			wantPinned: old,
+		},
 		{
 			name: "it is ready", inDNS: old, exported: old + " " + temporary,
 			wantPinned: old + " " + temporary, wantReloads: 1,
 		},
 		{name: "the original is drained", inDNS: old, exported: temporary, wantPinned: temporary, wantReloads: 1},
 		{name: "its replacement has an address", inDNS: next, exported: temporary, wantPinned: temporary},
-		{name: "the temporary replica is busy", inDNS: next, exported: temporary, slow: temporary, wantPinned: temporary},
+		{
+			name: "the temporary replica is busy", inDNS: next, exported: temporary, slow: temporary,
+			lasts: silenceLimit - recheckInterval, wantPinned: temporary,
+		},
 		{name: "it has taken over", inDNS: next, exported: next, wantPinned: next, wantReloads: 1},
 	})
 }
@@ -161,8 +166,7 @@ func TestAProxyFollowsTheDNSWithoutAReadyReplica(t *testing.T) {
 
 	play(t, true, []step{
 		{name: "the start", inDNS: old, exported: old, wantPinned: old, wantReloads: 1},
-		{name: "the manager is away", inDNS: old, exported: old, offline: true},
-		{name: "the machine has moved meanwhile", inDNS: moved, exported: old, offline: true, wantReloads: 1},
+		{name: "the machine has moved while the manager is away", inDNS: moved, exported: old, slow: old, wantReloads: 1},
 		{name: "the manager is back", inDNS: moved, exported: moved, wantPinned: moved},
 		{name: "the machine is gone"},
 		{name: "it is back at its address", inDNS: moved, wantReloads: 1},
@@ -206,17 +210,19 @@ func TestTheLinesOfOthersStayInTheHostsFile(t *testing.T) {
 	}
 }
 
-func TestACallerGetsValidNamesAndAProbeGetsNone(t *testing.T) {
+func TestOnlyACallerOfTheSameDeploymentGetsTheNames(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer listener.Close()
 
+	api := Identity{Domain: "prod", App: "shop", HostNames: []string{"api", "#comment", "shop_api"}}
 	wasAsked := make(chan bool, 1)
+
 	go func() {
 		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
-			wasAsked <- AnswerNames(conn, []string{"api", "#comment", "shop_api"})
+			wasAsked <- api.Answer(conn)
 		}
 	}()
 
@@ -225,8 +231,12 @@ func TestACallerGetsValidNamesAndAProbeGetsNone(t *testing.T) {
 		t.Fatalf("a probe counts as a caller: %v", err)
 	}
 
-	names, err := askNames(t.Context(), listener.Addr().String(), time.Minute)
-	if err != nil || !slices.Equal(names, []string{"api", "shop_api"}) || !<-wasAsked {
-		t.Errorf("a caller gets %q, %v", names, err)
+	for domain, want := range map[string][]string{"prod": {"api", "shop_api"}, "staging": nil} {
+		caller := Identity{Domain: domain, App: "shop"}
+
+		names, err := caller.askNames(t.Context(), listener.Addr().String(), time.Minute)
+		if err != nil || !slices.Equal(names, want) || <-wasAsked != (want != nil) {
+			t.Errorf("a caller in %s gets %q, %v", domain, names, err)
+		}
 	}
 }

@@ -75,11 +75,11 @@ func dependenciesOf(app api.App, serving []manager.Status) []Dependency {
 		}
 
 		list = append(list, Dependency{
-			HasReplica: slices.ContainsFunc(app.Statuses, isStartedReplica),
 			Path:       st.Path,
 			Changing:   app.Rollout.Open() && st.Age != "",
 			Ready:      st.State == lifecycle.DeployedStarted,
 			Machine:    machine.MachineID,
+			HasReplica: slices.ContainsFunc(app.Statuses, isStartedReplica),
 		})
 	}
 

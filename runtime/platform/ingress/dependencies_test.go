@@ -2,6 +2,7 @@ package ingress
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"net/netip"
 	"testing"
@@ -34,6 +35,41 @@ func (s *routeCounter) Route(_ context.Context, routes upstream.Routes) error {
 func (s *routeCounter) Drain(context.Context, netip.AddrPort, time.Duration) error {
 	s.drains++
 	return nil
+}
+
+// clusterCounter is a routeCounter in a cluster.
+type clusterCounter struct {
+	ClusterSite
+	counter *routeCounter
+}
+
+func (s clusterCounter) Routes(ctx context.Context) (upstream.Routes, error) {
+	return s.counter.Routes(ctx)
+}
+
+func (s clusterCounter) Route(ctx context.Context, routes upstream.Routes) error {
+	return s.counter.Route(ctx, routes)
+}
+
+func TestATemporaryReplicaOnlyStandsInForADependencyInACluster(t *testing.T) {
+	replaced := Dependency{Path: "/app/it", Changing: true, Ready: true, Machine: "old", HasReplica: true}
+	state := func() State {
+		return State{Backends: []Backend{{Machine: "/nginx", Ready: true, Dependencies: []Dependency{replaced}}}}
+	}
+
+	onServer, inCluster := &routeCounter{}, &routeCounter{}
+	for _, site := range []Site{onServer, clusterCounter{counter: inCluster}} {
+		var router Router
+		if err := errors.Join(
+			router.Withdraw(t.Context(), site, state, "/app"), router.Update(t.Context(), site, state),
+		); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	if onServer.servers != 0 || inCluster.servers != 1 {
+		t.Errorf("%d servers get requests on one server, and %d in a cluster", onServer.servers, inCluster.servers)
+	}
 }
 
 func TestRequestsWaitWhileADependencyIsReplaced(t *testing.T) {

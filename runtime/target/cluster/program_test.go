@@ -72,3 +72,12 @@ func TestInstallerFetchesTheAgentAndEnds(t *testing.T) {
 		t.Errorf("the folder has %v, and the agent is %q, %v", files, text, err)
 	}
 }
+
+func TestATemporaryReplicaTellsTheNamesOfItsOriginal(t *testing.T) {
+	replica := target.Spec{Key: target.Key{Scope: "/backend2-surge"}, SurgeOf: "/backend2"}
+
+	got := readinessText(replica, &Program{Aliases: []string{"backend", "api"}})
+	if want := "agent.readiness-port = 28569\nagent.host-names = api backend backend2\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -64,18 +64,17 @@ type Workload struct {
 	// drift. It keeps running while there is no manager.
 	Command  []string
 	Settings string // the engine stores them as a secret, mounted at SettingsFile
-	// Readiness follows Settings in the secret.
-	Readiness string
-	Ports     []model.PublishedPort
-	Volumes   []Volume
-	MilliCPU  int64             // both the reservation and the limit; 0 for none
-	Memory    int64             // like MilliCPU, in bytes
-	Labels    map[string]string // the user's labels
-	Names     []string          // see NamesKey
-	Service   string            // see ServiceKey
-	Replicas  string            // see ReplicasKey
-	Program   *Program          // nil unless Image is the image of a component
+	Ports    []model.PublishedPort
+	Volumes  []Volume
+	MilliCPU int64             // both the reservation and the limit; 0 for none
+	Memory   int64             // like MilliCPU, in bytes
+	Labels   map[string]string // the user's labels
+	Names    []string          // see NamesKey
+	Service  string            // see ServiceKey
+	Replicas string            // see ReplicasKey
+	Program  *Program          // nil unless Image is the image of a component
 
+	Readiness   string // follows Settings in the secret
 	VolumeUsers VolumeUsers
 }
 
