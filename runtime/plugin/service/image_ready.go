@@ -55,6 +55,8 @@ type observation struct {
 	printedException bool
 	// lacksExportedPort is set while a program without ports has not opened the one that it exports to other services.
 	lacksExportedPort bool
+	// lacksListener is set while a program without ports, which the requests of a website need, listens nowhere.
+	lacksListener bool
 }
 
 // isQuiet reports whether the program has neither printed nor computed for so long that it is no longer starting.
@@ -202,13 +204,19 @@ func (r *readiness) evaluate(o observation) (agent.ServiceState, error) {
 		return r.gap.markClosed(o.age, o.outputSize, i18n.FromError(r.portError(o)))
 	case len(p.Ports) > 0 && !o.reachable:
 		r.closedAge = o.age
-		if o.silence >= r.timeout || (o.otherAddresses != nil && o.silence >= wrongPortTimeout) ||
-			(o.printedException && o.isQuiet()) || o.age >= max(maxStartTime, r.timeout) {
+		if r.hasFailedToListen(o) {
 			return agent.ServiceUnready, r.portError(o)
 		}
 		return 0, r.portError(o)
 	case len(p.Ports) > 0 && !r.wasReady && o.age-r.closedAge < minListenTime:
 		return 0, nil
+	case o.lacksListener && o.lacksExportedPort: // It is declared as a server.
+		if r.hasFailedToListen(o) {
+			return agent.ServiceUnready, errNoListener
+		}
+		return 0, errNoListener
+	case o.lacksListener && o.age < r.timeout:
+		return 0, errNoListener
 	case len(p.Ports) == 0 && !r.wasReady && o.isWorkerStarting():
 		return 0, nil
 	}
@@ -216,6 +224,16 @@ func (r *readiness) evaluate(o observation) (agent.ServiceState, error) {
 	r.wasReady = true
 	r.gap.markOpen(o.outputSize)
 	return agent.ServiceReady, nil
+}
+
+var errNoListener = i18n.Errorf("it listens on no port; if that is right, write ready = none into its recipe")
+
+// hasFailedToListen reports whether a program that has not opened its port is no longer expected to do so.
+func (r *readiness) hasFailedToListen(o observation) bool {
+	hasWrongPort := o.otherAddresses != nil && o.silence >= wrongPortTimeout
+	hasCrashed := o.printedException && o.isQuiet()
+
+	return hasWrongPort || hasCrashed || o.silence >= r.timeout || o.age >= max(maxStartTime, r.timeout)
 }
 
 // healthError returns the error for a failing health check. It names the command of the check, because the last line of
@@ -281,6 +299,7 @@ func (svc *service) monitorImage(ctx context.Context) {
 	r.timeout = recipeTimeout(spec.call.Dir, lifecycle.Start, startTimeout)
 	_, r.hasPage = pageFromEnv(svc.options.Environ)
 	page := newPageCheck(svc.options.Environ, r.timeout, rec.Ready)
+	mayBeServer := r.hasPage && !program.HasBackgroundName(spec.call.View.Component)
 
 	printed := int64(0)
 	printedAt := time.Now()
@@ -316,6 +335,10 @@ func (svc *service) monitorImage(ctx context.Context) {
 		if port != 0 && len(r.program.Ports) == 0 && !r.wasReady && !spec.inLab() {
 			isOpen, _ := findOpenPort([]uint16{port}, svc.options.Held)
 			o.lacksExportedPort = !isOpen
+		}
+
+		if mayBeServer && len(r.program.Ports) == 0 && !r.wasReady {
+			o.lacksListener = len(listenAddressesOf(svc.daemon.Members(), rec.Foreign)) == 0
 		}
 
 		isIdleWorker := len(r.program.Ports) == 0 && o.idle >= minIdleTime

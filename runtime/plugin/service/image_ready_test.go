@@ -17,6 +17,7 @@ type behaviour struct {
 	listens, healthy, idle, silent time.Duration
 	elsewhere                      []string
 	printsException, exportsPort   bool
+	isBehindWebsite                bool
 }
 
 // firstState follows a program in steps of 100 ms, and returns its first state with the time and the reason.
@@ -26,6 +27,7 @@ func firstState(p program.Program, b behaviour) string {
 		o := observation{age: age, silence: max(0, age-b.silent), idle: max(0, age-b.idle), reachable: age >= b.listens}
 		o.printedException = b.printsException
 		o.lacksExportedPort = b.exportsPort && !o.reachable
+		o.lacksListener = b.isBehindWebsite && !o.reachable
 		if !o.reachable {
 			o.otherAddresses = b.elsewhere
 		}
@@ -80,6 +82,17 @@ func TestReadinessOfAnImage(t *testing.T) {
 		},
 		"a worker that exposes a port": {
 			program.Program{}, behaviour{listens: never, exportsPort: true}, "ready after 30s",
+		},
+		"a slow server behind nginx": {
+			program.Program{}, behaviour{listens: 90 * s, isBehindWebsite: true}, "ready after 1m30s",
+		},
+		"a worker behind nginx": {
+			program.Program{}, behaviour{listens: never, isBehindWebsite: true}, "ready after 2m0s",
+		},
+		"an exposed server behind nginx that hangs": {
+			program.Program{},
+			behaviour{listens: never, exportsPort: true, isBehindWebsite: true},
+			"after 2m0s: it listens on no port; if that is right, write ready = none into its recipe",
 		},
 		"a server": {program.Program{Ports: ports}, behaviour{listens: 3 * s}, "ready after 3.9s"},
 		"a server that installs": {
