@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -92,38 +91,21 @@ type Exit struct {
 	Released bool
 }
 
-// Exporter is an instance that another one imports.
-type Exporter struct {
-	Path    string
-	Address netip.Addr // is invalid if the import has no IP address
-}
-
-// Exporters returns the instances of other machines that the instances of this machine import, as in LatestViews.
-func (a *Agent) Exporters() (all []Exporter) {
+// RemoteImports returns what the instances of this machine import from other machines, as in LatestViews.
+func (a *Agent) RemoteImports() (all []Import) {
 	viewOf := a.LatestViews()
 
 	for _, i := range a.order {
 		for _, imports := range viewOf(a.instances[i].path).Imports {
 			for _, from := range imports.From {
-				_, isOwn := a.slotByPath[from.Path]
-				if exporter := exporterOf(from); !isOwn && !slices.Contains(all, exporter) {
-					all = append(all, exporter)
+				if _, isOwn := a.slotByPath[from.Path]; !isOwn {
+					all = append(all, from)
 				}
 			}
 		}
 	}
 
 	return all
-}
-
-func exporterOf(from Import) Exporter {
-	for _, v := range from.Vars {
-		if address, err := netip.ParseAddr(v.Value.Text); model.IsAddress(v.Name) && err == nil {
-			return Exporter{Path: from.Path, Address: address}
-		}
-	}
-
-	return Exporter{Path: from.Path}
 }
 
 // ViewOf returns the data that a recipe of an instance would get now, or the zero View if the path is unknown.

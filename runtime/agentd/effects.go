@@ -161,7 +161,7 @@ func (h *effectHandler) Record(steps []eventloop.Step) error {
 	}
 
 	if h.cfg.runsImageInCluster() {
-		h.upstreams.SetExporters(h.machine.agent.Exporters())
+		h.upstreams.SetExporters(exportersOf(h.machine.agent.RemoteImports()))
 	}
 
 	if err := h.journal.Record(h.steps, h.earlyUpdate(steps)); err != nil {

@@ -2,9 +2,13 @@ package agentd
 
 import (
 	"context"
+	"net/netip"
+	"slices"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/agentd/balancing"
+	"github.com/roboconf/workbench/runtime/agentd/repoint"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/program"
@@ -97,4 +101,22 @@ func isReplicaUpdate(r agent.Run) bool {
 	_, isReplica := replicas.Parse(r.Change.Import)
 
 	return isReplica
+}
+
+// exportersOf returns the instances that some imports come from, with their addresses.
+func exportersOf(imports []agent.Import) (all []repoint.Exporter) {
+	for _, from := range imports {
+		exporter := repoint.Exporter{Path: from.Path}
+		for _, v := range from.Vars {
+			if address, err := netip.ParseAddr(v.Value.Text); model.IsAddress(v.Name) && err == nil {
+				exporter.Address = address
+			}
+		}
+
+		if !slices.Contains(all, exporter) {
+			all = append(all, exporter)
+		}
+	}
+
+	return all
 }

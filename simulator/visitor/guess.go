@@ -1,12 +1,15 @@
 package visitor
 
 import (
+	"regexp"
 	"slices"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/services"
-	"github.com/roboconf/workbench/runtime/plugin/program"
 )
+
+// backgroundName matches the names of services that take no requests.
+var backgroundName = regexp.MustCompile(`(?i)worker|cron|scheduler|celery|sidekiq`)
 
 // Unconnected returns the services that may accept requests, but to which no known call leads from the entry points.
 // Any program may have the host name of an image in its code, so an image that only a worker calls still counts.
@@ -47,7 +50,7 @@ func Unconnected(g *model.Graph, m *services.Map, proxied []string, hasCommand f
 		open := service.Listens && !called[service.Name]
 		if g.Policy(service.Component).Image { // its own command may have a port that no file names
 			open = service.Listens || called[service.Name] ||
-				(!hasCommand(service.Component) && !program.HasBackgroundName(service.Name))
+				(!hasCommand(service.Component) && !backgroundName.MatchString(service.Name))
 		}
 
 		if open && !reached[service.Name] && !service.Job && !service.External && !service.Tool {

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/roboconf/workbench/runtime/agent"
 )
 
 const (
@@ -26,7 +24,7 @@ const (
 
 // directory knows the host names of the replicas that are ready.
 type directory struct {
-	replicas map[agent.Exporter]replica
+	replicas map[Exporter]replica
 	// lastLoss holds when each name has last lost a replica.
 	lastLoss map[string]time.Time
 	// seed gives each container its own order of the addresses, because many programs only use the first one.
@@ -41,14 +39,14 @@ type replica struct {
 
 func newDirectory() *directory {
 	return &directory{
-		replicas: map[agent.Exporter]replica{},
+		replicas: map[Exporter]replica{},
 		lastLoss: map[string]time.Time{},
 		seed:     maphash.MakeSeed(),
 	}
 }
 
 // update asks the exporters whether they are ready, and forgets all other replicas.
-func (d *directory) update(ctx context.Context, exporters []agent.Exporter, c Container) {
+func (d *directory) update(ctx context.Context, exporters []Exporter, c Container) {
 	answers := make([]replica, len(exporters))
 
 	var questions sync.WaitGroup
@@ -60,7 +58,7 @@ func (d *directory) update(ctx context.Context, exporters []agent.Exporter, c Co
 	}
 	questions.Wait()
 
-	current := map[agent.Exporter]replica{}
+	current := map[Exporter]replica{}
 	for i, exporter := range exporters {
 		current[exporter] = answers[i]
 	}
@@ -77,7 +75,7 @@ func (d *directory) update(ctx context.Context, exporters []agent.Exporter, c Co
 }
 
 // ask returns the answer of an exporter. One that is only slow keeps its last answer.
-func ask(ctx context.Context, c Container, exporter agent.Exporter, last replica) replica {
+func ask(ctx context.Context, c Container, exporter Exporter, last replica) replica {
 	names, err := c.AskNames(ctx, exporter.Address.String())
 
 	switch {

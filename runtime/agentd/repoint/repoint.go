@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"maps"
 	"net"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,7 +18,6 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/retry"
-	"github.com/roboconf/workbench/runtime/agent"
 )
 
 const (
@@ -56,18 +56,24 @@ func ThisContainer(self Identity, readinessPort int) Container {
 	}
 }
 
+// Exporter is an instance that the container imports.
+type Exporter struct {
+	Path    string
+	Address netip.Addr // is invalid if the import has no IP address
+}
+
 // Watcher follows the addresses of the machines that a container imports from. The zero value is ready for use. It must
 // not be copied.
 type Watcher struct {
 	mu        sync.Mutex
-	exporters []agent.Exporter
+	exporters []Exporter
 	// machines has the names of the imported machines. A name stays after its import has gone, because its machine has
 	// its next address before it exports anything again.
 	machines []string
 }
 
 // SetExporters sets the instances that the container imports now. It does not block.
-func (w *Watcher) SetExporters(exporters []agent.Exporter) {
+func (w *Watcher) SetExporters(exporters []Exporter) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
@@ -81,7 +87,7 @@ func (w *Watcher) SetExporters(exporters []agent.Exporter) {
 	}
 }
 
-func (w *Watcher) imports() (exporters []agent.Exporter, machines []string) {
+func (w *Watcher) imports() (exporters []Exporter, machines []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 

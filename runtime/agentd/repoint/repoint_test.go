@@ -15,8 +15,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/roboconf/workbench/runtime/agent"
 )
 
 const engineHosts = "127.0.0.1\tlocalhost\n"
@@ -111,9 +109,9 @@ func newHostsFile(t *testing.T) string {
 	return file
 }
 
-func exportersAt(addresses string) (all []agent.Exporter) {
+func exportersAt(addresses string) (all []Exporter) {
 	for address := range strings.FieldsSeq(addresses) {
-		all = append(all, agent.Exporter{Path: "/api/api", Address: netip.MustParseAddr(address)})
+		all = append(all, Exporter{Path: "/api/api", Address: netip.MustParseAddr(address)})
 	}
 
 	return all

@@ -101,6 +101,12 @@ func requiredPorts(p program.Program) []uint16 {
 	return p.Ports
 }
 
+// hasBackgroundName reports whether the name of a component shows that it takes no requests.
+func hasBackgroundName(component string) bool {
+	isInName := func(word string) bool { return strings.Contains(strings.ToLower(component), word) }
+	return slices.ContainsFunc([]string{"worker", "cron", "scheduler", "celery", "sidekiq"}, isInName)
+}
+
 // hasOptionalPorts reports whether the variables of a machine allow its program to leave its ports closed.
 func hasOptionalPorts(variables []string) bool {
 	_, hasPage := pageFromEnv(variables)
@@ -299,7 +305,7 @@ func (svc *service) monitorImage(ctx context.Context) {
 	r.timeout = recipeTimeout(spec.call.Dir, lifecycle.Start, startTimeout)
 	_, r.hasPage = pageFromEnv(svc.options.Environ)
 	page := newPageCheck(svc.options.Environ, r.timeout, rec.Ready)
-	mayBeServer := r.hasPage && !program.HasBackgroundName(spec.call.View.Component)
+	mayBeServer := r.hasPage && !hasBackgroundName(spec.call.View.Component)
 
 	printed := int64(0)
 	printedAt := time.Now()
