@@ -44,5 +44,7 @@ func TestMoveThroughKubernetes(t *testing.T) {
 
 	// Not even the manager's volume with the secrets may stay, because it would keep the environment from moving back.
 	b.run("roboconf", "destroy", "-e", "prod-old-2", "--volumes", "--confirm=prod-old-2")
-	b.expect(string(cluster.Do(t, "GET", "/api/v1/namespaces/"+namespace+"/persistentvolumeclaims", "")), `"items":\s*\[\]`)
+
+	claims := cluster.Do(t, "GET", "/api/v1/namespaces/"+namespace+"/persistentvolumeclaims", "")
+	b.expect(string(claims), `"items":\s*\[\]`)
 }
