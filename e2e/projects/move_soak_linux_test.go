@@ -71,15 +71,34 @@ func (b *bed) rebootServer() {
 	})
 }
 
-// Clients write to both servers while a move is undone at each step, and then killed and continued at each step.
-func TestMoveLosesNoWrite(t *testing.T) {
-	t.Parallel()
-
+// newBedWithSettings returns the result of newBedForMove, committed, with the settings that expectSettingsMoved expects.
+func newBedWithSettings(t *testing.T) *bed {
 	b := newBedForMove(t)
 	b.run("roboconf", "backup", "now", prod)
 	b.run("roboconf", "token", "add", "ci", "--role=author", prod)
-
 	b.commit("before the move")
+
+	return b
+}
+
+// Clients write to both servers while a move is undone at each step, and then made.
+func TestUndoneMoveLosesNoWrite(t *testing.T) {
+	t.Parallel()
+
+	b := newBedWithSettings(t)
+	writers := b.startWriters()
+	b.undoAtEachStep(writers)
+
+	b.run("roboconf", b.moveToSpare()...)
+	writers.expectAllMoved()
+	b.expectSettingsMoved()
+}
+
+// Clients write to both servers while a move is killed and continued at each step.
+func TestMoveLosesNoWrite(t *testing.T) {
+	t.Parallel()
+
+	b := newBedWithSettings(t)
 	stale := newEmptyProject(t, "clone")
 	stale.run("git", "clone", "--quiet", b.dir, ".")
 	b.equip(stale)
@@ -89,7 +108,6 @@ func TestMoveLosesNoWrite(t *testing.T) {
 	b.run("git", "checkout", ".")
 
 	writers := b.startWriters()
-	b.undoAtEachStep(writers)
 	b.killAtEachStep()
 	writers.expectAllMoved() // The DNS record has not changed, so this needs the certificate of the old server.
 
@@ -125,9 +143,9 @@ func (b *bed) killAtEachStep() {
 	}
 }
 
-// writeWhileTheMoveWaits opens a session, which writes a file once the move has announced that it waits for it.
+// writeWhileTheMoveWaits opens a session at the old place. It writes a file once the move has announced that it waits.
 func (b *bed) writeWhileTheMoveWaits() {
-	session := b.command("roboconf", "run", prod, "web", "sh", "-c", "echo open; cat >uploads/late")
+	session := b.command("roboconf", "run", "--at=prod-old", "web", "sh", "-c", "echo open; cat >uploads/late")
 	input, err := session.StdinPipe()
 	b.must(err)
 	b.startUntil(session, "open")
